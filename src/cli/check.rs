@@ -70,7 +70,7 @@ fn describe_work(cases: &[Case]) -> String {
     };
     let operations = |trials: fn(Rounds) -> u32| {
         let case_operations = |case: &Case| {
-            let per_trial = case.simulated_operations() + case.closed_loop_operations();
+            let per_trial = case.simulated_operations() + case.simulated().closed_loop_operations();
             per_trial * f64::from(trials(case.plan.rounds))
         };
         round_to_four_digits(cases.iter().map(case_operations).sum()).ceil()

@@ -15,7 +15,7 @@ use crate::decision::checks::Check;
 use crate::decision::compare::{Comparison, ComparisonSide, compare_sides};
 use crate::decision::conclusion::Decision;
 use crate::faults::NamespaceFaults;
-use crate::summary::{CaseSummary, FailureMetrics, Summary};
+use crate::summary::{CaseSummary, FailureMetrics, Summary, Support};
 use crate::trials::CaseTrials;
 
 /// A run's aggregated results across all cases.
@@ -89,17 +89,21 @@ impl ExperimentResults {
         let case_summary = CaseSummary::new(trials, failure_metrics);
         let assessment = Assessment::new(trials, &case_summary);
 
-        // A queue that grows without bound, or that sampling can't model, invalidates every curve,
-        // even though some summary rows remain valid.
-        let curves_are_invalid =
-            trials.unmodeled_queue().is_some() || case_summary.is_invalid(MetricKey::READ_P99);
+        // A queue that grows without bound, or that the trials can't reproduce, invalidates every
+        // curve, even though some summary rows remain valid.
+        let skipped_time = &case_summary.skipped_time;
+        let curves_are_invalid = trials.unmodeled_queue().is_some()
+            || case_summary.is_invalid(MetricKey::READ_P99)
+            || skipped_time.support(MetricKey::READ_P99, None) != Support::Full;
         let empty_trials = curves_are_invalid.then(|| trials.emptied());
         let reported_trials = empty_trials.as_ref().unwrap_or(trials);
         let mut curves = reported_curves(reported_trials);
-        if empty_trials.is_some() {
-            // Drop the timelines, since empty trials would report every rate as zero.
-            for curves in &mut curves {
+        for curves in &mut curves {
+            if curves_are_invalid {
+                // Drop the timelines, since empty trials would report every rate as zero.
                 curves.timeline.clear();
+            } else if skipped_time.misses_writes() {
+                curves.remove_staleness();
             }
         }
 

@@ -289,6 +289,17 @@ pub enum FaultEffect {
 }
 
 impl FaultEffect {
+    /// Returns true if the fault can take replicas down, which then have to catch up.
+    pub fn stops_replicas(&self) -> bool {
+        matches!(
+            self,
+            FaultEffect::Site {
+                caches_only: false,
+                ..
+            } | FaultEffect::Replicas { .. }
+        )
+    }
+
     /// Returns whether the fault makes replicas lose their data.
     pub fn loses_disk(&self) -> bool {
         match self {

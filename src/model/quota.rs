@@ -137,6 +137,15 @@ pub struct Quota {
     exhausted_at: Time,
     /// The time each bucket's backlog drains (GCRA's theoretical arrival time).
     busy_until: FxHashMap<Bucket, Time>,
+    /// When [`Quota::last_at_limit`] last saw each bucket full or empty.
+    at_limit: FxHashMap<Bucket, BucketLimit>,
+}
+
+/// A moment at which a token bucket was full or empty.
+#[derive(Clone, Copy, Debug)]
+pub struct BucketLimit {
+    pub at: Time,
+    pub was_empty: bool,
 }
 
 impl Quota {
@@ -147,6 +156,7 @@ impl Quota {
             exhausted: ExhaustedLimits::default(),
             exhausted_at: Time::MIN,
             busy_until: FxHashMap::default(),
+            at_limit: FxHashMap::default(),
         }
     }
 
@@ -163,13 +173,38 @@ impl Quota {
     /// Charges a request against the quota. Returns `false` and charges nothing if the request
     /// would exceed any limit.
     pub fn try_charge(&mut self, key: KeyId, request: QuotaRequest, now: Time) -> bool {
+        self.try_charge_all(&self.buckets(key, request), now)
+    }
+
+    /// Returns when each bucket that a request is about to be charged to was last full or empty.
+    /// Since then, it has been draining or refilling. Call this before every charge, or never.
+    pub fn last_at_limit(
+        &mut self,
+        key: KeyId,
+        request: QuotaRequest,
+        now: Time,
+    ) -> [Option<BucketLimit>; 3] {
+        self.buckets(key, request).map(|(bucket, rate)| {
+            let is_full = self.next_start(bucket, rate?, now) == now;
+            let current = BucketLimit {
+                at: now,
+                was_empty: !is_full,
+            };
+
+            if is_full || !self.has_token(bucket, rate?, now) {
+                self.at_limit.insert(bucket, current);
+            }
+            Some(*self.at_limit.entry(bucket).or_insert(current))
+        })
+    }
+
+    fn buckets(&self, key: KeyId, request: QuotaRequest) -> [(Bucket, Option<RateLimit>); 3] {
         let partition = self.spec.partition_for(key);
-        let limits = [
+        [
             self.partition_bucket(partition, PartitionLimit::Requests),
             self.partition_bucket(partition, request.specific_limit()),
             self.key_bucket(key, request),
-        ];
-        self.try_charge_all(&limits, now)
+        ]
     }
 
     /// Charges a request like [`Quota::try_charge`], but only against the per-key limit.

@@ -16,6 +16,7 @@
 //! numbers. `benches/audit/` checks the results against closed-form solutions.
 
 pub mod eligibility;
+mod fast_forward;
 pub mod guarantees;
 mod key_mix;
 pub mod load_conditions;

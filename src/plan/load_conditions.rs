@@ -388,7 +388,7 @@ pub(crate) fn has_predictable_load(case: &Case) -> bool {
 
 /// Returns true if every machine is known to keep up even with every read hedged. A hedge storm
 /// then can't sustain itself (see `Case::hedge_storm`).
-pub(crate) fn has_capacity_for_hedges(case: &Case) -> bool {
+pub fn has_capacity_for_hedges(case: &Case) -> bool {
     let keeps_up = |case: &Case, down: &[LocationIx]| {
         let loads = estimate_loads(case).stations;
         case.limited_stations().all(|(station, servers)| {

@@ -2,13 +2,13 @@
 
 use edgelag_base::Duration;
 use edgelag_base::limits::OPERATIONS_PER_TRIAL;
-use edgelag_model::case::{Case, Extension};
+use edgelag_model::case::{Case, Extension, Method};
 
 use crate::options::{Sampling, UnplannedCase};
-use crate::run::{RunPlan, predicted_trials};
+use crate::run::{RunPlan, first_round_budgets, predicted_trials};
 use crate::schedule::Schedule;
 use crate::sizing::max_trial_seconds;
-use crate::tuning::{MAX_EXTENSIONS, MIN_FIRST_TRIALS};
+use crate::tuning::{MAX_EXTENSIONS, MAX_OVERDRAFT, MAX_SECOND_TRY, MIN_FIRST_TRIALS};
 
 const DAY: Duration = Duration::from_secs(86_400);
 
@@ -69,6 +69,38 @@ impl Replanner {
         (extended_trials >= f64::from(MIN_FIRST_TRIALS)).then_some(granted)
     }
 
+    /// Returns `case` as planned for `method`. Returns
+    /// `None` if the scenario chooses its own method, or if this one is impossible or costs too much.
+    /// `trials` is how many of the case's current trials the default budget pays for.
+    pub fn switch(&self, case: &Case, method: Method, trials: f64) -> Option<Case> {
+        let current = case.plan.extension;
+        if !matches!(self.unplanned.plan.sampling, Sampling::Automatic)
+            || current.method == Some(method)
+        {
+            return None;
+        }
+
+        let switched = self.extend(
+            case,
+            Extension {
+                method: Some(method),
+                ..current
+            },
+        )?;
+        let allowed = match method {
+            Method::FastForward(_) if switched.plan.fast_forward.is_none() => return None,
+            Method::FastForward(_) => MAX_SECOND_TRY * case.plan.rounds.budgets(),
+            Method::Full => MAX_OVERDRAFT * case.plan.rounds.budgets(),
+        };
+
+        // Retries and hedges can cost far more than predicted, but only unsampled trials show how much.
+        let surprise = match case.plan.sample {
+            Some(_) => 1.0,
+            None => (predicted_trials(case) / trials).max(1.0),
+        };
+        (surprise * first_round_budgets(switched.simulated()) <= allowed).then_some(switched)
+    }
+
     /// Plans `case` again with `extension` in place of its own. Returns `None` if such a trial is too
     /// large to run.
     pub fn extend(&self, case: &Case, extension: Extension) -> Option<Case> {
@@ -82,11 +114,13 @@ impl Replanner {
         let mut extended = schedule.apply(&self.unplanned);
 
         // A sample says less about a queue, so don't trade the full traffic for more time.
-        let mut options = self.unplanned.plan.clone();
+        let mut unplanned = self.unplanned.clone();
         if case.plan.sample.is_none() && !case.resources().is_empty() {
-            options.sampling = Sampling::Off;
+            unplanned.plan.sampling = Sampling::Off;
         }
-        RunPlan::new(&extended, &options).ok()?.apply(&mut extended);
+        RunPlan::new(&extended, &unplanned)
+            .ok()?
+            .apply(&mut extended);
         extended.plan.rounds = extended.plan.rounds.shared_by(case.plan.rounds.sharers());
         extended.plan.limits = case.plan.limits;
 

@@ -3,19 +3,20 @@
 
 use std::sync::Arc;
 
-use edgelag_model::case::{Case, Rounds, SamplingPlan};
+use edgelag_model::case::{Case, FastForward, Method, Rounds, SamplingPlan, Settling};
 
 use crate::eligibility::{SamplingObstacle, sampling_obstacle};
+use crate::fast_forward;
 use crate::load_conditions::{has_predictable_load, peak_utilization};
-use crate::options::{PlanOptions, Sampling};
+use crate::options::{PlanOptions, Sampling, UnplannedCase};
 use crate::sampling::queues::QueueForecast;
 use crate::sampling::{self};
 use crate::sizing::{has_timeline, prefers_sampling};
 use crate::tuning::{
-    BUDGET, BUDGET_SECONDS, BUSY_QUEUE_OPERATIONS, DEFAULT_OPERATIONS, FIRST_ROUND_FRACTION,
-    MAX_FIRST_TRIALS, MAX_OPERATIONS, MAX_OVERDRAFT, MAX_UNDERESTIMATE, MIN_FIRST_TRIALS,
-    MODERATE_LOAD_OPERATIONS, MODERATE_UTILIZATION, PILOT_TRIALS, SAMPLED_ABOVE,
-    SAMPLED_OPERATIONS, SCARCE_WRITES_SCALE, STALL_BUDGET_FACTOR,
+    BUDGET, BUDGET_SECONDS, BUSY_QUEUE_OPERATIONS, DEFAULT_OPERATIONS, FAST_FORWARD_ABOVE,
+    FIRST_ROUND_FRACTION, MAX_FIRST_TRIALS, MAX_OPERATIONS, MAX_OVERDRAFT, MAX_UNDERESTIMATE,
+    MIN_FIRST_TRIALS, MIN_SAVING, MODERATE_LOAD_OPERATIONS, MODERATE_UTILIZATION, PILOT_TRIALS,
+    SAMPLED_ABOVE, SAMPLED_OPERATIONS, SCARCE_WRITES_SCALE, STALL_BUDGET_FACTOR,
 };
 use crate::work::{estimate_events, measured_work};
 use crate::writes::effective_write_rate;
@@ -29,32 +30,38 @@ pub enum PlanError {
     OverBudget { needed_effort: f64 },
 }
 
-/// A case's traffic sample, if any, and its trial schedule.
+/// What a case's trials leave out, if anything, and how many of them run.
 #[derive(Debug)]
 pub struct RunPlan {
     sample: Option<Arc<SamplingPlan>>,
+    fast_forward: Option<FastForward>,
     rounds: Rounds,
 }
 
 impl RunPlan {
-    /// Plans a run. `case` must be valid and come from
-    /// [`Schedule::apply`](crate::Schedule::apply).
+    /// Plans a run. `case` must be valid and come from applying a [`Schedule`](crate::Schedule) to
+    /// `unplanned`.
     ///
     /// # Errors
     /// Returns a [`PlanError`] if no plan satisfies the options.
-    pub fn new(case: &Case, options: &PlanOptions) -> Result<RunPlan, PlanError> {
-        let size = sample_size(case, options)?;
-        let sample = size
-            .and_then(|operations| sampling::plan(case, operations))
-            .map(Arc::new);
+    pub fn new(case: &Case, unplanned: &UnplannedCase) -> Result<RunPlan, PlanError> {
+        let options = &unplanned.plan;
+        let (sample, fast_forward) = match case.plan.extension.method {
+            Some(Method::Full) => (None, None),
+            Some(Method::FastForward(settling)) => (None, shorten(case, unplanned, settling)),
+            None => choose_shortcut(case, unplanned)?,
+        };
+        let sample = sample.map(Arc::new);
         if let Some(trials) = options.trials {
             return Ok(RunPlan {
                 sample,
+                fast_forward,
                 rounds: Rounds::fixed(trials),
             });
         }
 
-        let events = estimate_events(case, sample.as_deref());
+        let simulated = fast_forward.as_ref().map_or(case, |short| &short.case);
+        let events = estimate_events(simulated, sample.as_deref());
         let affordable = budget(case) / events;
         let first_round =
             ((FIRST_ROUND_FRACTION * affordable) as u32).clamp(MIN_FIRST_TRIALS, MAX_FIRST_TRIALS);
@@ -71,7 +78,11 @@ impl RunPlan {
         if has_unpredictable_work(case) || (may_exceed_budget && !needs_full_incidents(case)) {
             rounds = rounds.with_pilot(PILOT_TRIALS);
         }
-        Ok(RunPlan { sample, rounds })
+        Ok(RunPlan {
+            sample,
+            fast_forward,
+            rounds,
+        })
     }
 
     /// Applies the plan to `case`, which must be the case it was built for.
@@ -79,7 +90,54 @@ impl RunPlan {
         case.plan.sample = self.sample;
         case.plan.rounds = self.rounds;
         case.plan.limits.operations /= u64::from(self.rounds.first().max(1));
+
+        if let Some(fast_forward) = self.fast_forward {
+            let simulated = &fast_forward.case.plan.namespaces;
+            for (plan, simulated) in case.plan.namespaces.iter_mut().zip(simulated) {
+                plan.observation.clone_from(&simulated.observation);
+            }
+            case.plan.fast_forward = Some(Arc::new(fast_forward));
+        }
     }
+}
+
+/// Chooses between sampling keys, fast-forwarding, and neither.
+fn choose_shortcut(
+    case: &Case,
+    unplanned: &UnplannedCase,
+) -> Result<(Option<SamplingPlan>, Option<FastForward>), PlanError> {
+    let options = &unplanned.plan;
+    let sample =
+        sample_size(case, options)?.and_then(|operations| sampling::plan(case, operations));
+
+    let full_cost = first_round_budgets(case) / options.effort.max(1.0);
+    let is_sample_valid = sample.is_some() && QueueForecast::new(case) != QueueForecast::Unknown;
+    if !matches!(options.sampling, Sampling::Automatic)
+        || is_sample_valid
+        || full_cost <= FAST_FORWARD_ABOVE
+    {
+        return Ok((sample, None));
+    }
+
+    // A sample that can't reproduce the queues still answers some questions, so it beats a refusal.
+    let max_cost = MAX_OVERDRAFT * options.effort.max(1.0);
+    let fast_forward = shorten(case, unplanned, Settling::default())
+        .filter(|short| sample.is_none() || first_round_budgets(&short.case) <= max_cost);
+    Ok(match fast_forward {
+        Some(fast_forward) => (None, Some(fast_forward)),
+        None => (sample, None),
+    })
+}
+
+/// Plans to fast-forward `case`, unless that is impossible or saves too little.
+fn shorten(case: &Case, unplanned: &UnplannedCase, settling: Settling) -> Option<FastForward> {
+    let short = fast_forward::plan(case, unplanned, settling)?;
+    (MIN_SAVING * first_round_budgets(&short.case) <= first_round_budgets(case)).then_some(short)
+}
+
+/// Predicts the cost of the smallest first round that simulates all of `case`, in default budgets.
+pub(crate) fn first_round_budgets(case: &Case) -> f64 {
+    f64::from(MIN_FIRST_TRIALS) * estimate_events(case, None) / BUDGET
 }
 
 /// Returns the operations per sampled trial, or `None` to simulate all traffic.
@@ -176,7 +234,7 @@ pub fn affordable_trials(case: &Case, events_per_trial: f64) -> f64 {
 
 /// Returns how many trials fit in the default budget, according to the planner's estimate.
 pub(crate) fn predicted_trials(case: &Case) -> f64 {
-    budget(case) / estimate_events(case, case.plan.sample.as_deref())
+    budget(case) / estimate_events(case.simulated(), case.plan.sample.as_deref())
 }
 
 /// Predicts the CPU seconds that `case` takes at least, if that's more than twice what its effort

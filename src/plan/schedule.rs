@@ -71,11 +71,15 @@ impl Schedule {
 
     /// Creates a schedule that lasts until [`PlanOptions::horizon`](crate::PlanOptions::horizon).
     fn open_ended(case: &UnplannedCase) -> Schedule {
+        Schedule::fixed(TrialTimes {
+            warmup: case.plan.warmup.unwrap_or_default(),
+            duration: case.plan.horizon().since(Time::ZERO),
+        })
+    }
+
+    pub(crate) fn fixed(times: TrialTimes) -> Schedule {
         Schedule {
-            times: TrialTimes {
-                warmup: case.plan.warmup.unwrap_or_default(),
-                duration: case.plan.horizon().since(Time::ZERO),
-            },
+            times,
             starts: Vec::new(),
             extension: Extension::default(),
         }
@@ -148,6 +152,7 @@ impl Schedule {
             queues_start_at: Time::MIN,
             namespaces,
             sample: None,
+            fast_forward: None,
             rounds: Rounds::fixed(1),
             limits: unplanned.plan.limits,
             is_auto_sized: unplanned.plan.is_auto_sized(),

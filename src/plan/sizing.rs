@@ -119,7 +119,7 @@ fn round_to_whole_periods(case: &Case, measured: Duration) -> Duration {
 }
 
 /// Returns the period of each timer that drives replication, caches, or clients.
-fn timer_periods(case: &Case) -> Vec<Duration> {
+pub(crate) fn timer_periods(case: &Case) -> Vec<Duration> {
     let mut periods = Vec::new();
     for namespace in &case.namespaces {
         periods.push(namespace.policy.sync_interval());

@@ -16,6 +16,26 @@ pub(crate) const BUDGET_SECONDS: f64 = 20.0;
 /// it sets its own duration.
 pub(crate) const MAX_OVERDRAFT: f64 = 10.0;
 
+/// A case that can't be sampled is fast-forwarded if its first round would cost more budgets than this.
+pub(crate) const FAST_FORWARD_ABOVE: f64 = 1.0;
+
+/// How many budgets the first round may cost when a case is fast-forwarded after its first trials.
+pub(crate) const MAX_SECOND_TRY: f64 = 4.0;
+
+/// Fast-forwarding has to save at least this factor to be worth what it leaves out.
+pub(crate) const MIN_SAVING: f64 = 2.0;
+
+/// The fraction of the budget that a fast-forwarded trial lengthens its windows to use.
+pub(crate) const WINDOW_BUDGET_FRACTION: f64 = 1.0 / 16.0;
+
+/// The shortest window that stands for a plateau, and the shortest time that is simulated on either
+/// side of a change.
+pub(crate) const MIN_WINDOW: Duration = Duration::from_secs(2);
+pub(crate) const MIN_EDGE: Duration = Duration::from_secs(1);
+
+/// The factor by which all three grow when a plateau turns out not to be steady.
+pub(crate) const SETTLING_GROWTH: u32 = 4;
+
 /// The budget multiplier for cases where rare stalls dominate a queue. Each stall counts as one
 /// observation, and a tail percentile needs about 20.
 pub(crate) const STALL_BUDGET_FACTOR: f64 = 1.5;

@@ -42,6 +42,8 @@ pub(crate) fn measured_work(case: &Case, events: f64) -> f64 {
     /// The cost of sampling a key and initializing its state.
     const PER_SAMPLED_KEY: f64 = 20.0;
 
+    let case = case.simulated();
+
     // Events cost more in a single global queue, and more still when they carry sampling weights.
     let simulation = match &case.plan.sample {
         Some(_) => 4.0 * events + PER_SAMPLED_KEY * case.simulated_keys() as f64,

@@ -57,6 +57,8 @@ mod library;
 mod locations;
 /// Settings and commands that are incompatible with write merging.
 mod merging;
+/// Incidents at production rates, which are sampled or fast-forwarded.
+mod plateaus;
 /// The playground server.
 mod playground;
 /// Preset runs, and comparisons with the real systems' published numbers.

@@ -17,7 +17,7 @@ use crate::source::check_traces;
 /// trial itself fails.
 pub fn record<'a>(scenario: &'a Scenario, args: &TrialArgs) -> Result<(&'a Case, Trial), CliError> {
     let case = select_case(scenario, args.case.as_deref())?;
-    if case.plan.sample.is_some() {
+    if case.plan.sample.is_some() || case.plan.fast_forward.is_some() {
         return Err(CliError::user(
             "a history needs all operations, but the trials of this scenario simulate a \
              weighted sample",

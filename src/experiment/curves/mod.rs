@@ -68,6 +68,36 @@ impl Curves {
             None => scope,
         }
     }
+
+    /// Removes everything that describes stale reads, here and at each location.
+    pub(crate) fn remove_staleness(&mut self) {
+        let Curves {
+            stale_by,
+            versions_behind,
+            visibility,
+            propagation,
+            causes,
+            causes_by_phase,
+            stalest_read,
+            timeline,
+            locations,
+            case: _,
+            namespace: _,
+            location: _,
+            phase: _,
+            latency: _,
+        } = self;
+
+        for points in [stale_by, versions_behind, propagation] {
+            points.clear();
+        }
+        visibility.clear();
+        causes.clear();
+        causes_by_phase.retain(|(phase, _)| phase.stage == Stage::Before);
+        *stalest_read = None;
+        timeline.retain(|point| point.metric != TimelineMetric::StaleRate);
+        locations.iter_mut().for_each(Curves::remove_staleness);
+    }
 }
 
 #[derive(Clone, Copy, PartialEq, Debug)]

@@ -16,7 +16,7 @@ use edgelag_plan::guarantees::rules_out;
 use edgelag_stats::{InterimAnalyses, IntervalEstimate, TrialEstimate, TrialVariation};
 
 use crate::scope::Scope;
-use crate::summary::{CaseSummary, SummaryRow};
+use crate::summary::{CaseSummary, SummaryRow, Support};
 
 /// A duration is displayed as a lower bound if the true value could exceed it by more than both
 /// this fraction and `MAX_UNOBSERVED_SECONDS`.
@@ -85,11 +85,17 @@ pub enum UntestedReason {
     Stalls,
     /// A queue spike too rare for the trials to show could start a retry storm.
     RetryStorm,
+    /// The same goes for a storm of hedged reads.
+    HedgeStorm,
     /// Incidents span the whole trial, leaving no steady state to measure.
     SteadyState,
     /// The metric depends on a queue that sampling can't reproduce or whose capacity is only
     /// assumed.
     Queue,
+    /// The metric depends on a plateau that was skipped before the system had settled.
+    Unsteady,
+    /// The metric depends on all the writes that a replica misses, and most were skipped.
+    MissedWrites,
 }
 
 impl MissingReason {
@@ -363,6 +369,20 @@ impl<'a> CaseMetrics<'a> {
 
         let mut parts = Vec::new();
         for phase in self.selected_phases(selector) {
+            let reason = match self
+                .summary
+                .skipped_time
+                .support(selector.metric, phase.as_ref())
+            {
+                Support::Full | Support::LowerBound => None,
+                Support::Unsteady => Some(UntestedReason::Unsteady),
+                Support::MissedWrites => Some(UntestedReason::MissedWrites),
+            };
+            if let Some(reason) = reason {
+                parts.push(Err(MissingReason::Untested(reason)));
+                continue;
+            }
+
             for location in self.selected_locations(selector) {
                 parts.extend(self.parts_at(selector, location, phase.as_ref()));
             }

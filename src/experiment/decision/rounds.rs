@@ -5,7 +5,8 @@
 
 use edgelag_base::Duration;
 use edgelag_model::case::{
-    MetricKey, MetricName, MetricSelector, Stage, Threshold, TimeCoverage, Unit,
+    Extension, Method, MetricKey, MetricName, MetricSelector, Settling, Stage, Threshold,
+    TimeCoverage, Unit,
 };
 use edgelag_plan::Replanner;
 use edgelag_plan::guarantees::{TailAssumption, staleness_bound};
@@ -16,7 +17,7 @@ use super::checks::{Check, InconclusiveReason, Status};
 use super::difference::{are_different, may_differ};
 use super::metrics::{CaseMetrics, MetricValue, MissingReason, UntestedReason};
 use super::untested::namespace_index;
-use crate::summary::{CaseSummary, Shortfall};
+use crate::summary::{CaseSummary, Shortfall, SkippedTime};
 use crate::trials::CaseTrials;
 
 /// The headline metrics in every summary.
@@ -52,6 +53,7 @@ pub struct InterimResult {
     needs_values: bool,
     /// The time that the trials lacked, on top of their own extension.
     shortfall: Shortfall,
+    skipped_time: SkippedTime,
 }
 
 /// How much of its trial budget a case should be allowed to spend.
@@ -87,6 +89,7 @@ impl InterimResult {
             is_imprecise: !is_precise && !assessment.is_ruled_out(),
             needs_values: true,
             shortfall: shortfall(&summary, &assessment),
+            skipped_time: summary.skipped_time.clone(),
             assessment,
             threshold_need: need,
         }
@@ -102,29 +105,136 @@ impl InterimResult {
         }
     }
 
-    /// Sets [`Assessment::extension`] if `trials` were too short and longer ones are worth their
-    /// cost. They get the same part of the budget as more trials would.
+    /// Sets [`Assessment::extension`] if other trials would show more than `trials` can, and are
+    /// worth their cost.
     pub fn plan_extension(&mut self, trials: &CaseTrials, replanner: &Replanner) {
-        let assessment = &mut self.assessment;
+        if self.assessment.is_ruled_out() {
+            return;
+        }
+
+        self.assessment.extension = if trials.case.plan.fast_forward.is_some() {
+            self.skip_less(trials, replanner)
+        } else {
+            self.lengthen(trials, replanner)
+                .or_else(|| self.stop_sampling(trials, replanner))
+        };
+    }
+
+    /// Gives a fast-forwarded case longer to settle, or else simulates all of its time.
+    fn skip_less(&self, trials: &CaseTrials, replanner: &Replanner) -> Option<Extension> {
+        let case = trials.case;
+        let settling = match case.plan.extension.method {
+            Some(Method::FastForward(settling)) => settling,
+            Some(Method::Full) | None => Settling::default(),
+        };
+        let longer = self.skipped_time.longer_settling(settling);
+        let needs_all_time = self.assessment.checks.iter().any(|check| {
+            matches!(
+                check.value,
+                Err(MissingReason::Untested(
+                    UntestedReason::MissedWrites | UntestedReason::HedgeStorm
+                ))
+            )
+        });
+
+        // Without thresholds, any value may be the one that the user is after.
+        let is_incomplete = self.skipped_time.misses_writes() || longer.is_some();
+        let lacks_values = self.needs_values && case.thresholds.is_empty() && is_incomplete;
+        let lacks_objective = matches!(
+            self.assessment.objective,
+            Some(Err(MissingReason::Untested(_)))
+        );
+
+        let is_wanted = match self.assessment.status() {
+            Status::Inconclusive => longer.is_some() || needs_all_time,
+            Status::Pass => {
+                lacks_values || lacks_objective || (longer.is_some() && self.needs_values)
+            }
+            Status::Fail => false,
+        };
+        if !is_wanted {
+            return None;
+        }
+
+        let mut methods = Vec::from_iter(longer.map(Method::FastForward));
+        let position = if needs_all_time || lacks_values {
+            0
+        } else {
+            methods.len()
+        };
+        methods.insert(position, Method::Full);
+        let switched = methods
+            .into_iter()
+            .find_map(|method| replanner.switch(case, method, trials.affordable_trial_count()))?;
+        Some(switched.plan.extension)
+    }
+
+    /// Fast-forwards a sampled case that more trials won't decide, if that can answer its thresholds.
+    fn stop_sampling(&self, trials: &CaseTrials, replanner: &Replanner) -> Option<Extension> {
+        let case = trials.case;
+        let assessment = &self.assessment;
+        let is_exhausted = self.threshold_need != TrialNeed::FullBudget
+            || assessment.trials >= assessment.rounds.last();
+        let lacks_data = |check: &Check| {
+            matches!(
+                check.inconclusive_reason,
+                Some(
+                    InconclusiveReason::TooFewSamples
+                        | InconclusiveReason::NoValue(MissingReason::Untested(
+                            UntestedReason::Queue
+                        ))
+                )
+            )
+        };
+        if case.plan.sample.is_none()
+            || assessment.status() != Status::Inconclusive
+            || assessment.depends_on_assumed_capacity
+            || !is_exhausted
+            || !assessment.checks.iter().any(lacks_data)
+        {
+            return None;
+        }
+
+        let switched = replanner.switch(
+            case,
+            Method::FastForward(Settling::default()),
+            trials.affordable_trial_count(),
+        )?;
+        let misses_writes = switched
+            .plan
+            .fast_forward
+            .as_ref()?
+            .misses_writes_from
+            .is_some();
+        let selectors = case.thresholds.iter().map(|threshold| &threshold.selector);
+        let mut selectors =
+            selectors.chain(case.objective.iter().map(|objective| &objective.selector));
+        let loses_answer =
+            misses_writes && selectors.any(|selector| selector.metric.depends_on_missed_writes());
+        (!loses_answer).then_some(switched.plan.extension)
+    }
+
+    /// Lengthens trials that were too short. They get the same part of the budget as more trials would.
+    fn lengthen(&self, trials: &CaseTrials, replanner: &Replanner) -> Option<Extension> {
+        let assessment = &self.assessment;
         let lacks_objective = assessment
             .objective_value()
             .is_some_and(MetricValue::is_unbounded);
         let fraction = match assessment.status() {
-            _ if assessment.is_ruled_out() => return,
             Status::Inconclusive => 1.0,
             Status::Pass if lacks_objective => 1.0,
             Status::Pass | Status::Fail if self.needs_values => PRECISION_BUDGET_FRACTION,
-            Status::Pass | Status::Fail => return,
+            Status::Pass | Status::Fail => return None,
         };
 
         let plan = &trials.case.plan;
         let budgets = fraction * plan.rounds.budgets();
         let wanted = self.shortfall.added_to(plan.extension);
-        assessment.extension = replanner.grant(
+        replanner.grant(
             trials.case,
             wanted,
             budgets * trials.affordable_trial_count(),
-        );
+        )
     }
 
     fn need(&self) -> TrialNeed {

@@ -9,6 +9,7 @@ use edgelag_model::workload::OpKind;
 
 use super::metrics::{CaseMetrics, MetricValue, UntestedReason};
 use crate::scope::Scope;
+use crate::summary::may_hide_hedge_storm;
 
 /// Returns the reason the run didn't exercise `threshold` in `value`'s namespace, or `None` if the
 /// threshold was exercised or the value is guaranteed.
@@ -47,7 +48,11 @@ pub(super) fn untested_reason(
         return Some(UntestedReason::Stalls);
     }
     if risks_retry_storm(value, metrics) {
-        return Some(UntestedReason::RetryStorm);
+        return Some(if may_hide_hedge_storm(metrics.case()) {
+            UntestedReason::HedgeStorm
+        } else {
+            UntestedReason::RetryStorm
+        });
     }
 
     let case = metrics.case();

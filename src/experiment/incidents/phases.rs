@@ -4,7 +4,9 @@
 use std::collections::BTreeMap;
 
 use edgelag_base::Duration;
-use edgelag_model::case::{Case, Episode, IncidentTiming, Phase, SegmentPosition, Stage, TimeGrid};
+use edgelag_model::case::{
+    Case, Episode, IncidentTiming, Phase, SegmentPosition, Stage, TimeGrid, TypicalWeights,
+};
 
 use super::recovery::{Aftermath, analyze_episodes};
 use crate::scope::Scope;
@@ -309,12 +311,17 @@ impl<'a> PhaseTrials<'a> {
             .as_ref()
             .is_some_and(|plan| end <= Some(plan.unsampled_until));
         let sample = if is_unsampled {
-            sample.unweighted()
+            sample.with_weights(TypicalWeights::ONE)
         } else {
             sample
         };
-        sample
-            .during(self.seconds() / case.plan.duration.since(case.plan.warmup).as_secs_f64())
-            .in_stage(phase.stage)
+        let sample = sample
+            .during(self.seconds() / case.plan.duration.since(case.plan.warmup).as_secs_f64());
+
+        match &case.plan.fast_forward {
+            Some(skip) => sample
+                .with_weights(skip.weights(self.bins.iter().map(|&bin| self.grid.bin_times(bin)))),
+            None => sample.in_stage(phase.stage),
+        }
     }
 }

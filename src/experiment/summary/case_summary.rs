@@ -12,6 +12,7 @@ use super::case_rows::{RowDetail, RowLayout, case_rows};
 use super::failures::FailureMetrics;
 use super::incidents;
 use super::overload::{Overload, find_overload};
+use super::plateaus::{SkippedTime, Support};
 use super::retry_storm::storm_prone_stations;
 use super::row::SummaryRow;
 use super::servers::{ServerTimeline, server_timelines};
@@ -35,6 +36,8 @@ pub struct CaseSummary {
     pub trials: Vec<TrialRows>,
     /// A queue that sampling can't reproduce. Rows that depend on it are omitted.
     pub(crate) unmodeled_queue: Option<UnmodeledQueue>,
+    /// What the trials can't show because they were fast-forwarded. Those rows are omitted, too.
+    pub(crate) skipped_time: SkippedTime,
     /// Downtime per namespace and incident.
     pub outages: Vec<Outage>,
     /// How long errors or a backlog persist after a cold start. `None` if they never appear, they
@@ -79,10 +82,11 @@ impl CaseSummary {
     /// the run, so that they all report the same metrics.
     pub fn new(trials: &CaseTrials, failure_metrics: &FailureMetrics) -> CaseSummary {
         let layout = RowLayout::new(trials, failure_metrics, RowDetail::Full);
-        CaseSummary {
-            server_timelines: server_timelines(trials, &layout),
-            ..CaseSummary::build(trials, &layout)
+        let mut summary = CaseSummary::build(trials, &layout);
+        if summary.skipped_time.is_steady() {
+            summary.server_timelines = server_timelines(trials, &layout);
         }
+        summary
     }
 
     /// Builds a summary without timelines, for evaluating thresholds and objectives. Every failure
@@ -114,7 +118,7 @@ impl CaseSummary {
             (rows, outages)
         };
 
-        let (mut rows, outages) = analyze(trials);
+        let (mut rows, mut outages) = analyze(trials);
         rows.sort_by_key(|row| row.scope().phase().is_some());
         match trials.unmodeled_queue() {
             Some(queue) => remove_unmodeled(&mut rows, trials.case, queue),
@@ -123,7 +127,15 @@ impl CaseSummary {
         cover_unseen_tails(&mut rows, trials.case);
         finalize_intervals(&mut rows, trials);
 
-        let overload = find_overload(trials, phases);
+        let skipped_time = SkippedTime::new(trials, phases);
+        skipped_time.restrict(&mut rows);
+        if skipped_time.support(MetricKey::DOWNTIME, None) != Support::Full {
+            outages.clear();
+        }
+
+        // The state after an unsteady plateau isn't the true one.
+        let overload = find_overload(trials, phases)
+            .filter(|overload| !overload.follows_incident || skipped_time.is_steady());
         if overload
             .as_ref()
             .is_some_and(|overload| overload.follows_incident)
@@ -149,6 +161,7 @@ impl CaseSummary {
         let mut summary = CaseSummary {
             label: trials.case.label.clone(),
             unmodeled_queue: trials.unmodeled_queue().cloned(),
+            skipped_time,
             outages,
             observed_faults: observed_faults(trials),
             unseen_stalls: unseen_stalls(trials),

@@ -5,14 +5,18 @@
 //! the queue never drains (a metastable failure). The spike may come only once an hour, so short
 //! trials miss it, and sampled trials don't reproduce spikes at all. We therefore estimate the risk
 //! from queueing theory. The estimate errs on the high side, often by a factor of 100.
+//!
+//! A hedge is a retry that doesn't wait for the timeout. Hedges count where a trial is fast-forwarded,
+//! and so simulates too little time to show their storms.
 
 use edgelag_base::dist::PointMass;
 use edgelag_base::{Duration, StationIx};
 use edgelag_model::case::{Case, ClientGroup, MetricKey, Phase, Stage, Stat};
 use edgelag_model::conflicts::Retries;
+use edgelag_model::hedge_delay::HedgeAfter;
 use edgelag_model::station::{ServiceKind, StationSpec, long_wait_probability};
 use edgelag_model::workload::OpKind;
-use edgelag_plan::load_conditions::worst_slowdown;
+use edgelag_plan::load_conditions::{has_capacity_for_hedges, worst_slowdown};
 use edgelag_plan::offered_load::max_machine_rate;
 
 use super::CaseSummary;
@@ -29,12 +33,14 @@ const READ_KINDS: [ServiceKind; 3] = [
     ServiceKind::Fill,
 ];
 
-/// Returns the stations that risk a retry storm at the load that they had in some checked phase.
+/// Returns the stations that risk a storm at the load that they had in some checked phase.
 pub(super) fn storm_prone_stations(case: &Case, summary: &CaseSummary) -> Vec<StationIx> {
     let retrying: Vec<&ClientGroup> = case
         .client_groups
         .iter()
-        .filter(|group| max_attempts(case, group, f64::INFINITY) > 1.0)
+        .filter(|group| {
+            max_attempts(case, group, f64::INFINITY) > 1.0 || !hedges(case, group).is_empty()
+        })
         .collect();
 
     let is_prone = |&index: &StationIx| {
@@ -67,8 +73,8 @@ struct StormModel<'a> {
 struct LoadSource {
     read_load: f64,
     write_load: f64,
-    /// `None` if the operations never time out.
-    timeouts: Option<Timeouts>,
+    /// Each delay after which the operations send more requests.
+    timeouts: Vec<Timeouts>,
 }
 
 /// When a source's operations time out, and how they respond.
@@ -99,10 +105,18 @@ impl<'a> StormModel<'a> {
                     OpKind::Update => (read_service, write_service),
                 };
                 let rate = max_machine_rate(case, index, group, kind);
+                let mut timeouts =
+                    Vec::from_iter(Timeouts::new(case, summary, station, group, kind));
+                if read_seconds > 0.0 {
+                    let hedges = hedges(case, group).into_iter();
+                    timeouts.extend(
+                        hedges.map(|hedge| Timeouts::for_hedge(case, summary, group, hedge)),
+                    );
+                }
                 sources.push(LoadSource {
                     read_load: rate * read_seconds,
                     write_load: rate * write_seconds,
-                    timeouts: Timeouts::new(case, summary, station, group, kind),
+                    timeouts,
                 });
             }
         }
@@ -178,12 +192,28 @@ impl<'a> StormModel<'a> {
         let mut sources: Vec<(Timeouts, f64)> = self
             .sources
             .iter()
-            .filter_map(|source| Some((source.timeouts?, source.read_load + source.write_load)))
+            .flat_map(|source| {
+                let load = source.read_load + source.write_load;
+                source
+                    .timeouts
+                    .iter()
+                    .map(move |&timeouts| (timeouts, load))
+            })
             .filter(|&(_, source_load)| source_load > 0.0)
             .collect();
         sources.sort_by(|(a, _), (b, _)| a.wait.total_cmp(&b.wait));
 
-        let (mut extra_work, mut most_retries) = (0.0, 0.0);
+        let retries = |source: &LoadSource| {
+            source
+                .timeouts
+                .iter()
+                .map(|timeouts| timeouts.retries)
+                .sum()
+        };
+        let all_retries = self.sources.iter().map(retries).fold(0.0, f64::max);
+        let has_hedges = self.sources.iter().any(|source| source.timeouts.len() > 1);
+
+        let (mut extra_work, mut most_retries) = (0.0, if has_hedges { all_retries } else { 0.0 });
         for (timeouts, source_load) in sources {
             extra_work += timeouts.retries * source_load / load;
             // Even if the upper bounds overlap, no request is retried more often than this.
@@ -229,6 +259,70 @@ impl Timeouts {
             retries: max_attempts(case, group, machines) - 1.0,
         })
     }
+
+    fn for_hedge(
+        case: &Case,
+        summary: &CaseSummary,
+        group: &ClientGroup,
+        hedge: Hedging,
+    ) -> Timeouts {
+        let namespace = &case.namespaces[group.namespace];
+        let scope = Scope::for_namespace(&namespace.name).with_phase(summary.normal_phase.clone());
+        let latency = |stat| {
+            let row = summary.get(&scope, MetricKey::read_latency(stat));
+            row.map_or(0.0, |row| row.estimate.value)
+        };
+
+        let delay = match hedge.after {
+            HedgeAfter::Time(delay) => delay.as_secs_f64(),
+            HedgeAfter::Quantile(level) => {
+                let stats = Stat::ALL.into_iter();
+                let lower =
+                    stats.filter(|stat| stat.quantile().is_some_and(|q| q <= level.as_f64()));
+                lower.map(latency).fold(0.0, f64::max)
+            }
+        };
+        Timeouts {
+            wait: (delay - latency(Stat::P90)).max(0.0),
+            timeout: delay,
+            retries: hedge.extra_reads,
+        }
+    }
+}
+
+/// One way in which a slow read is sent again.
+#[derive(Clone, Copy)]
+struct Hedging {
+    after: HedgeAfter,
+    /// The fraction by which a hedge raises the read's work.
+    extra_reads: f64,
+}
+
+/// Returns true if hedges could start a storm that the trials of `case` are too short to show.
+pub(crate) fn may_hide_hedge_storm(case: &Case) -> bool {
+    case.client_groups
+        .iter()
+        .any(|group| !hedges(case, group).is_empty())
+}
+
+/// Returns the hedges by the clients in `group` and by their coordinators, unless trials show their
+/// storms or the machines are known to have room for them.
+fn hedges(case: &Case, group: &ClientGroup) -> Vec<Hedging> {
+    if case.plan.fast_forward.is_none() {
+        return Vec::new();
+    }
+
+    let policy = &case.namespaces[group.namespace].policy;
+    let by_client = group.hedge.map(|hedge| Hedging {
+        after: hedge.after,
+        extra_reads: 1.0,
+    });
+    let has_room = policy.hedges_by_quantile() && has_capacity_for_hedges(case);
+    let by_coordinator = policy.hedge().filter(|_| !has_room).map(|after| Hedging {
+        after,
+        extra_reads: 1.0 / f64::from(policy.read_quorum().unwrap_or(1)),
+    });
+    by_client.into_iter().chain(by_coordinator).collect()
 }
 
 /// Returns the mean number of attempts per operation if every attempt times out on one of

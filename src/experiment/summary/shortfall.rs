@@ -75,7 +75,7 @@ impl Shortfall {
             lead: extension.lead + self.lead,
             baseline: extension.baseline + self.baseline,
             calm: extension.calm + self.calm,
-            count: extension.count,
+            ..extension
         }
     }
 

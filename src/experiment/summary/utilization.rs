@@ -51,7 +51,7 @@ pub(super) struct Load {
     /// Total queueing time, per machine.
     pub(super) queued: f64,
     /// Time spent on background catch-up, per server.
-    background: f64,
+    pub(super) background: f64,
     /// `length` multiplied by the time-sampling weight (10 if a tenth of the time is simulated).
     /// Scales the variance.
     weighted_length: f64,
@@ -98,7 +98,13 @@ impl<'a> LoadSeries<'a> {
                 .flat_map(|sample| &sample.periods);
             let period = periods.find(|period| period.times.contains(&grid.bin_times(bin).start));
             sum.length += length;
-            sum.weighted_length += length * period.map_or(1.0, |period| period.weight as f64);
+            let repeats = trials
+                .case
+                .plan
+                .fast_forward
+                .as_ref()
+                .map_or(1.0, |skip| skip.weights([grid.bin_times(bin)]).time.typical);
+            sum.weighted_length += length * period.map_or(repeats, |period| period.weight as f64);
 
             for load in trial_counters.iter().map(|counters| counters.bins[bin]) {
                 sum.busy += load.busy as f64 / servers / trial_count;
@@ -152,8 +158,13 @@ impl<'a> LoadSeries<'a> {
     /// Returns a conservative lower confidence bound on the utilization in `window`.
     pub(super) fn lower_bound(&self, window: &Range<usize>) -> f64 {
         let load = self.load(window);
-        let variance = load.work() * self.dispersion * load.weighted_length / load.length;
-        (load.work() - STANDARD_ERRORS * variance.sqrt()) / load.length
+        (load.work() - STANDARD_ERRORS * self.standard_error(window)) / load.length
+    }
+
+    /// Returns the standard error of the work in `window`, in nanoseconds per server.
+    pub(super) fn standard_error(&self, window: &Range<usize>) -> f64 {
+        let load = self.load(window);
+        (load.work() * self.dispersion * load.weighted_length / load.length).sqrt()
     }
 
     /// Estimates peak utilization over a series that must lie within one phase. Pass that phase's

@@ -54,6 +54,8 @@ pub(crate) struct EffectiveSample {
     /// `with_queue_evidence`.
     queue_observations: f64,
     weights: TypicalWeights,
+    /// Whether the weights for skipped time apply to incidents, too.
+    is_fast_forwarded: bool,
     /// The operation type that rates and percentiles describe.
     op: OpLabel,
     /// Typical sampling weight of a write tracked for visibility. Writes are picked for tracking by
@@ -135,6 +137,7 @@ impl EffectiveSample {
             queue_observations: 0.0,
             idle_fraction: min_idle_fraction(trials),
             weights,
+            is_fast_forwarded: case.plan.fast_forward.is_some(),
             op: OpLabel::READ,
             tracked_write_weight: WeightSums::typical(
                 trial_counters
@@ -203,6 +206,7 @@ impl EffectiveSample {
             idle_fraction: 1.0,
             queue_observations: 0.0,
             weights: TypicalWeights::ONE,
+            is_fast_forwarded: false,
             op: OpLabel::READ,
             tracked_write_weight: 1.0,
             probe_weight: 1.0,
@@ -266,7 +270,7 @@ impl EffectiveSample {
     /// Removes the time-sampling weights if `stage` is an incident or its recovery, since those are
     /// simulated without gaps.
     pub(crate) fn in_stage(self, stage: Stage) -> EffectiveSample {
-        if !matches!(stage, Stage::During | Stage::Recovery) {
+        if self.is_fast_forwarded || !matches!(stage, Stage::During | Stage::Recovery) {
             return self;
         }
         EffectiveSample {
@@ -323,12 +327,9 @@ impl EffectiveSample {
         }
     }
 
-    /// Removes the sampling weights, for periods that simulate all traffic.
-    pub(crate) fn unweighted(self) -> EffectiveSample {
-        EffectiveSample {
-            weights: TypicalWeights::ONE,
-            ..self
-        }
+    /// Replaces the weights with those of a particular period.
+    pub(crate) fn with_weights(self, weights: TypicalWeights) -> EffectiveSample {
+        EffectiveSample { weights, ..self }
     }
 
     /// Returns the effective sample for operations of type `op`. The default type is reads.

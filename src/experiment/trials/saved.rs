@@ -10,7 +10,7 @@ use sha2::{Digest, Sha256};
 
 use edgelag_model::case::{Case, Extension, TimeGrid};
 use edgelag_scenario::{ContentHash, Scenario};
-use edgelag_sim::counters::{FlowCounters, Segmented, StationCounters, TrialResult};
+use edgelag_sim::counters::{FlowCounters, Segmented, StationCounters, Transients, TrialResult};
 
 /// A hash of the scenario, case index, extension, and edgelag version. Cases with the same ID produce
 /// identical trials.
@@ -44,6 +44,9 @@ impl CaseId {
         hash.update(format!("{} {position}", env!("CARGO_PKG_VERSION")));
         for time in [extension.lead, extension.baseline, extension.calm] {
             hash.update(time.as_nanos().to_le_bytes());
+        }
+        if let Some(method) = extension.method {
+            hash.update(format!("{method:?}"));
         }
         CaseId(hash.finalize().into())
     }
@@ -111,6 +114,7 @@ pub(super) fn empty_trial(case: &Case) -> TrialResult {
         faults: Vec::new(),
         stopped_by: None,
         unknown_queue: None,
+        transients: Transients::default(),
     }
 }
 

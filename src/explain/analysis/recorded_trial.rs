@@ -125,7 +125,7 @@ impl<'a> RecordedTrial<'a> {
         position: usize,
         query: &WhyQuery,
     ) -> Result<RecordedTrial<'a>, WhyError> {
-        let case = &scenario.cases[position];
+        let case = scenario.cases[position].simulated();
         check_recordable(scenario, case, query.trial)?;
         let selector = query.selector(case)?;
         let named_flow = query.named_flow(case)?;

@@ -73,7 +73,10 @@ impl FailingTrial {
             .iter()
             .position(|case| case.label == self.case_label)?;
         let case = &scenario.cases[position];
-        if case.plan.sample.is_some() && case.simulated_operations() > MAX_SAMPLED_OPERATIONS {
+        let is_large_sample =
+            case.plan.sample.is_some() && case.simulated_operations() > MAX_SAMPLED_OPERATIONS;
+        // A fast-forwarded trial's times aren't those in the rest of the report.
+        if is_large_sample || case.plan.fast_forward.is_some() {
             return None;
         }
 

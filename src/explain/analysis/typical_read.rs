@@ -120,7 +120,9 @@ impl StaleKey {
         let index = scenario
             .cases
             .iter()
-            .position(|case| case.label == self.case_label)?;
+            .position(|case| case.label == self.case_label)
+            // A fast-forwarded trial's times aren't those in the rest of the report.
+            .filter(|&index| scenario.cases[index].plan.fast_forward.is_none())?;
 
         let limit = trace_limit(&scenario.cases[index], self.namespace, self.key);
         let until = self.until.min(limit);

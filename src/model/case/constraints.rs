@@ -205,6 +205,7 @@ impl ExecutionConstraints {
             duration: _,
             is_auto_sized: _,
             extension: _,
+            fast_forward: _,
         } = plan;
 
         let mut constraints = ExecutionConstraints::default();

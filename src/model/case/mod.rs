@@ -10,6 +10,7 @@ mod closed_loops;
 mod constraints;
 mod delays;
 mod failover;
+mod fast_forward;
 mod flow;
 mod incidents;
 mod location_groups;
@@ -51,6 +52,7 @@ pub use client_group::{ClientGroup, ClientGroupKeys, FlashCrowd, TrafficStream};
 pub use closed_loops::ClosedLoops;
 pub use constraints::ExecutionConstraints;
 pub use delays::Delays;
+pub use fast_forward::{FastForward, Plateau};
 pub use flow::{Flow, FlowFailure, FlowSession, FlowStep, Item, ItemKey, Requirement, StepRef};
 pub use incidents::{Incident, IncidentKind, IncidentTiming, Phase, Stage, UnknownPhase};
 pub use metrics::{
@@ -60,7 +62,7 @@ pub use metrics::{
 pub use namespace::{
     AdjustableSetting, CacheGroup, Namespace, SystemLimits, UpperTier, Visibility,
 };
-pub use plan::{Extension, NamespacePlan, ObservationPlan, Plan};
+pub use plan::{Extension, Method, NamespacePlan, ObservationPlan, Plan, Settling};
 pub use rounds::Rounds;
 pub use sample::{
     Band, ItemStrata, KeyChooser, Load, LossyPurge, QueueBias, QueueImpact, QueueModel, QueueRules,

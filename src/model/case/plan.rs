@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use edgelag_base::{Duration, Probability, Time, nanos};
 
-use super::{Rounds, SamplingPlan, TrialLimits};
+use super::{FastForward, Rounds, SamplingPlan, TrialLimits};
 use crate::quota::ExhaustedLimits;
 
 /// The planner's choices for one case.
@@ -25,6 +25,8 @@ pub struct Plan {
     pub namespaces: Vec<NamespacePlan>,
     /// The subset of traffic to simulate, or `None` to simulate everything.
     pub sample: Option<Arc<SamplingPlan>>,
+    /// The shorter case to simulate instead of this one, if any. Never combined with a `sample`.
+    pub fast_forward: Option<Arc<FastForward>>,
     /// How many independent trials to run.
     pub rounds: Rounds,
     /// The limits at which a trial is stopped.
@@ -50,6 +52,24 @@ pub struct Extension {
     pub calm: Duration,
     /// How many times the trial has been extended.
     pub count: u8,
+    /// How to simulate the traffic, if the planner's first choice left something undecided.
+    pub method: Option<Method>,
+}
+
+/// A way to simulate every request.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum Method {
+    FastForward(Settling),
+    Full,
+}
+
+/// How many times a fast-forwarded trial has been given longer to settle.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct Settling {
+    /// For the plateaus during an incident.
+    pub in_incident: u8,
+    /// For the other plateaus.
+    pub calm: u8,
 }
 
 /// When a namespace's traffic runs, and which of its writes are observed.

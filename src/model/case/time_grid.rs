@@ -17,7 +17,7 @@ use indexmap::IndexSet;
 
 use edgelag_base::{Duration, Time};
 
-use super::{Case, Incident, SLICES, slice_width};
+use super::{Case, FastForward, Incident, Plateau, SLICES, slice_width};
 
 /// The minimum length of a recovery phase. A shorter one would have too few requests to estimate
 /// percentiles.
@@ -114,6 +114,8 @@ pub struct TimeGrid {
     /// Each bin's segment index, or `None` for warm-up bins. Empty if the case has no phases.
     segment_by_bin: Vec<Option<usize>>,
     segments: IndexSet<Segment>,
+    /// The number of additional segments that each hold one window of a shortened case.
+    window_count: usize,
     episodes: Vec<Episode>,
     /// The incident onsets. An onset starts when an incident interrupts a calm period, and lasts
     /// until the next calm period.
@@ -149,6 +151,45 @@ impl TimeGrid {
             grid.segment_by_bin.push(index);
         }
         grid
+    }
+
+    /// Returns the grid for the shortened case. It has the same bins and segments, except that each
+    /// plateau's bins are replaced by one, which is alone in its [`TimeGrid::window_segment`].
+    #[must_use]
+    pub fn shortened(&self, fast_forward: &FastForward) -> TimeGrid {
+        let FastForward { case, plateaus, .. } = fast_forward;
+
+        let (mut edges, mut segment_by_bin) = (Vec::new(), Vec::new());
+        for (&start, &segment) in self.edges.iter().zip(&self.segment_by_bin) {
+            segment_by_bin.push(match fast_forward.plateau_at(start) {
+                None => segment,
+                Some(plateau) if start == plateaus[plateau].times.start => {
+                    Some(self.window_segment(plateau))
+                }
+                Some(_) => continue,
+            });
+            edges.push(Plateau::short_time(plateaus, start));
+        }
+        edges.push(case.plan.duration);
+
+        TimeGrid {
+            edges,
+            segment_by_bin,
+            segments: self.segments.clone(),
+            window_count: plateaus.len(),
+            ..TimeGrid::new(case)
+        }
+    }
+
+    /// Returns the index of the segment that a [shortened](TimeGrid::shortened) grid has for the
+    /// window of the plateau at `position`.
+    pub fn window_segment(&self, position: usize) -> usize {
+        self.segments.len() + position
+    }
+
+    /// Returns the number of segments, including those for windows.
+    pub fn segment_count(&self) -> usize {
+        self.segments.len() + self.window_count
     }
 
     /// Returns the segment that contains `time`. The segment's `active` set is limited to
@@ -433,6 +474,10 @@ fn bin_edges(
     edges.push(case.plan.warmup);
     edges.extend(&changes);
     edges.extend(busiest_hour.iter().flat_map(endpoints));
+    if let Some(fast_forward) = &case.plan.fast_forward {
+        let plateaus = fast_forward.plateaus.iter();
+        edges.extend(plateaus.flat_map(|plateau| endpoints(&plateau.times)));
+    }
 
     for &[change, next] in changes.array_windows().take(MAX_REFINED_CHANGES) {
         let times = geometric_offsets(MIN_BIN_WIDTH, BIN_DIVISOR, MIN_BIN_WIDTH)

@@ -569,7 +569,7 @@ impl Policy {
 
     /// Returns how many responses a quorum read waits for, or `None` if the policy doesn't use
     /// quorum reads.
-    pub(crate) fn read_quorum(&self) -> Option<u16> {
+    pub fn read_quorum(&self) -> Option<u16> {
         match &self.capabilities.reads {
             ReadPlan::FirstOf(plan) => plan.quorum(),
             ReadPlan::Local | ReadPlan::Steps(_) => None,

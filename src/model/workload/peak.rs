@@ -1,5 +1,7 @@
 //! Models traffic peaks, which temporarily raise the arrival rate across client groups.
 
+use std::ops::Range;
+
 use edgelag_base::{Duration, InputError, Time};
 
 use super::pulses::Pulses;
@@ -66,6 +68,27 @@ impl Peak {
             shape: self.shape.starting_at(start),
             ..self.clone()
         }
+    }
+
+    /// Returns the same peak with the same ramps, lasting for `times`, which must have room for both.
+    #[must_use]
+    pub fn during(&self, times: Range<Time>) -> Peak {
+        let shape = self.shape.starting_at(times.start.since(Time::ZERO));
+        Peak {
+            from: times.start,
+            until: times.end,
+            shape: shape.lasting(times.end.since(times.start)),
+            ..self.clone()
+        }
+    }
+
+    /// Returns the times during which traffic ramps up and down, which may be empty.
+    pub fn ramps(&self) -> [Range<Time>; 2] {
+        let ramp = self.shape.ramp();
+        [
+            self.from..self.from + ramp,
+            self.until.earlier_by(ramp)..self.until,
+        ]
     }
 
     /// Returns the peak's height, from 0 (baseline) to 1 (plateau). `now` must fall within the

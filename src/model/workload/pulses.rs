@@ -69,6 +69,11 @@ impl Pulses {
         }
     }
 
+    /// Changes the duration of a single pulse. It must leave room for both ramps.
+    pub(super) fn lasting(self, duration: Duration) -> Pulses {
+        Pulses { duration, ..self }
+    }
+
     /// Returns the start time of pulse `index`, or `None` if the index is out of range.
     fn start(&self, index: u64) -> Option<Time> {
         let start = self.starts.get(usize::try_from(index).ok()?)?;

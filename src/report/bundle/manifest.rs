@@ -136,6 +136,15 @@ fn case_json(run: &CaseRun, case: &Case) -> Value {
         });
     }
 
+    if let Some(fast_forward) = &case.plan.fast_forward {
+        let plan = &fast_forward.case.plan;
+        entry["sample"] = json!({
+            "keys": case.simulated_keys(),
+            "measured_s": plan.duration.since(plan.warmup).as_secs_f64(),
+            "operations": case.simulated_operations().round() as u64,
+        });
+    }
+
     let traces: Vec<Value> = case.client_groups.iter().filter_map(trace_json).collect();
     if !traces.is_empty() {
         entry["traces"] = traces.into();

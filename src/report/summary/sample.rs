@@ -8,11 +8,8 @@ use crate::text::numbers::{amount, number, range};
 
 /// Returns true if `case` samples time windows instead of measuring its full duration.
 pub(super) fn omits_time(case: &Case) -> bool {
-    case.plan
-        .sample
-        .iter()
-        .flat_map(|sample| &sample.periods)
-        .any(|period| period.weight > 1)
+    let mut periods = case.plan.sample.iter().flat_map(|sample| &sample.periods);
+    case.plan.fast_forward.is_some() || periods.any(|period| period.weight > 1)
 }
 
 /// Describes the sample, such as `210,000 keys sampled over 9 min of each trial`. Returns `None` if
@@ -22,11 +19,14 @@ pub fn describe_sample(cases: &[&Case]) -> Option<String> {
     let mut seconds = Vec::new();
     let mut omits_keys = false;
     for case in cases {
-        let Some(sample) = &case.plan.sample else {
-            continue;
+        let simulated = &case.simulated().plan;
+        let span = match &case.plan.sample {
+            Some(sample) => sample.measured_span(),
+            None if case.plan.fast_forward.is_some() => simulated.duration.since(simulated.warmup),
+            None => continue,
         };
         keys.push(case.simulated_keys() as f64);
-        seconds.push(sample.measured_span().as_secs_f64());
+        seconds.push(span.as_secs_f64());
         omits_keys |= case.simulated_keys() < case.declared_keys();
     }
 

@@ -560,6 +560,15 @@ fn describe_missing(missing: MissingReason, metric: MetricKey) -> &'static str {
                 "a random spike can start a retry storm; add capacity, a short `queue`, or a longer \
                  `timeout`"
             }
+            UntestedReason::HedgeStorm => {
+                "a random spike can start a storm of hedged reads; add capacity, or hedge later"
+            }
+            UntestedReason::Unsteady => {
+                "the system is still changing where these trials skip ahead; try a higher --effort"
+            }
+            UntestedReason::MissedWrites => {
+                "it depends on all the writes that a replica misses, which takes a higher --effort"
+            }
             UntestedReason::SteadyState => "incidents take up the whole trial",
             UntestedReason::Queue => "it depends on a queue that the sample can't reproduce",
         },

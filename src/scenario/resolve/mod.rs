@@ -140,7 +140,7 @@ pub(crate) fn resolve(
     errors.extend(check_warmup(&case, file, document).err());
     Diagnostics::check(errors)?;
 
-    plan::plan_run(&case, &unplanned.plan, file, document)?.apply(&mut case);
+    plan::plan_run(&case, &unplanned, file, document)?.apply(&mut case);
     set_thresholds(&mut case, file, document)?;
     Ok(ResolvedCase {
         case,

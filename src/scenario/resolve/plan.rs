@@ -5,7 +5,9 @@ use edgelag_base::dist::Dist;
 use edgelag_model::case::Case;
 use edgelag_model::workload::ArrivalsSpec;
 use edgelag_plan::eligibility::sampling_obstacle;
-use edgelag_plan::{IncidentId, IncidentTimes, PlanError, PlanOptions, RunPlan, Sampling};
+use edgelag_plan::{
+    IncidentId, IncidentTimes, PlanError, PlanOptions, RunPlan, Sampling, UnplannedCase,
+};
 
 use crate::check::sample_advice::{cannot_sample_error, explain_obstacle, is_sampling_off};
 use crate::spec::OptionalValue;
@@ -34,12 +36,12 @@ pub(super) fn options(file: &ScenarioFile, document: &Document) -> Result<PlanOp
 /// Builds the run plan for a validated case.
 pub(super) fn plan_run(
     case: &Case,
-    options: &PlanOptions,
+    unplanned: &UnplannedCase,
     file: &ScenarioFile,
     document: &Document,
 ) -> Result<RunPlan, Diagnostic> {
     let traffic = document.span_at("client");
-    RunPlan::new(case, options).map_err(|reason| match reason {
+    RunPlan::new(case, unplanned).map_err(|reason| match reason {
         PlanError::CannotSample(blocker) => cannot_sample_error(
             &blocker,
             file.sample.as_ref().map_or(traffic, Spanned::span),

@@ -5,9 +5,12 @@ pub(crate) mod budget;
 pub(crate) mod effect;
 pub(crate) mod network;
 
+use std::ops::Range;
+
 use edgelag_base::{Duration, KeyId, NamespaceIx, RngStream, Time, Version};
 
 use crate::context::budget::Budget;
+use crate::counters::{Transient, Transients};
 use crate::event::Event;
 use crate::event_queue::{EventQueue, EventRank, Priority};
 use crate::faults::Faults;
@@ -31,6 +34,7 @@ pub(crate) struct Context<'a> {
     /// The number of events so far that count toward simulation cost.
     pub(crate) events: u64,
     pub(crate) budget: Budget,
+    pub(crate) transients: Transients,
     /// When the event loop last handled an event at `READ_RESPONSE` priority or later. Remaining
     /// arrivals with this timestamp get read priority, so that a replayed write can't overtake the
     /// read before it in the trace.
@@ -48,6 +52,7 @@ impl<'a> Context<'a> {
             fingerprint: 0,
             events: 0,
             budget: Budget::default(),
+            transients: Transients::default(),
             reads_started_at: Time::MIN,
         }
     }
@@ -55,6 +60,11 @@ impl<'a> Context<'a> {
     #[inline]
     pub(crate) fn now(&self) -> Time {
         self.pending.now()
+    }
+
+    /// Notes state that is changing during `times`, which a fast-forwarded trial must not skip.
+    pub(crate) fn note_transient(&mut self, transient: Transient, times: Range<Time>) {
+        self.transients.note(self.trial.plateaus, transient, times);
     }
 
     /// Returns the fault state, or `None` if no fault is currently active.

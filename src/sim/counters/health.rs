@@ -9,6 +9,7 @@ use edgelag_base::{Duration, Time};
 use edgelag_model::workload::OpKind;
 use edgelag_stats::Counts;
 
+use super::stretch::{BinSource, Stretch};
 use super::{FinishedOperation, Merge, merge_fields};
 
 /// The latency above which a successful request is considered stalled and counts toward downtime.
@@ -55,6 +56,15 @@ impl Periods {
         }
     }
 
+    fn stretched(&self, stretch: &Stretch) -> Periods {
+        let periods = self.0.iter();
+        Periods(
+            periods
+                .map(|(&start, &end)| (stretch.time(start), stretch.time(end)))
+                .collect(),
+        )
+    }
+
     /// Iterates over the periods that overlap `times`, in order.
     pub fn overlapping(&self, times: Range<Time>) -> impl Iterator<Item = Range<Time>> {
         let periods = self.0.range(..times.end).map(|(&start, &end)| start..end);
@@ -97,6 +107,22 @@ merge_fields!(HealthBin {
     origin_requests,
     lost_writes
 });
+
+impl HealthBin {
+    fn stretched(self, source: &BinSource) -> HealthBin {
+        // Counts are rounded separately, which must not push a part above its whole.
+        let (requests, reads) = (source.count(self.requests), source.count(self.reads));
+        HealthBin {
+            requests,
+            disrupted: source.count(self.disrupted).min(requests),
+            reads,
+            stale: source.count(self.stale).min(reads),
+            not_found: source.count(self.not_found).min(reads),
+            origin_requests: source.count(self.origin_requests),
+            lost_writes: source.count(self.lost_writes),
+        }
+    }
+}
 
 /// One location's reads or writes, binned by start time.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -159,6 +185,26 @@ impl HealthSeries {
         }
     }
 
+    pub(super) fn stretched(&self, stretch: &Stretch) -> HealthSeries {
+        let sources = stretch.bins.iter();
+        let stretch_all = |locations: &[RequestSeries]| {
+            locations
+                .iter()
+                .map(|series| series.stretched(stretch))
+                .collect()
+        };
+
+        HealthSeries {
+            bins: sources
+                .map(|source| self.bins[source.short_bin].stretched(source))
+                .collect(),
+            reads: stretch_all(&self.reads),
+            writes: stretch_all(&self.writes),
+            catching_up: self.catching_up.stretched(stretch),
+            failed_over: self.failed_over.stretched(stretch),
+        }
+    }
+
     pub(super) fn is_compatible_with(&self, other: &HealthSeries) -> bool {
         let is_valid = |series: &RequestSeries| {
             [0, self.bins.len()].contains(&series.started.len())
@@ -215,6 +261,37 @@ impl RequestSeries {
             .range(bins)
             .map(|(_, &disruption)| disruption)
             .reduce(Disruption::combine)
+    }
+
+    fn stretched(&self, stretch: &Stretch) -> RequestSeries {
+        let mut series = RequestSeries::default();
+        if self.started.is_empty() {
+            return series;
+        }
+
+        for (bin, source) in stretch.bins.iter().enumerate() {
+            let started = source.count(self.started[source.short_bin]);
+            series.started.push(started);
+            series
+                .squared_weights
+                .push(u128::from(started) * u128::from(source.repeats));
+
+            let Some(short) = self.disruptions.get(&source.short_bin) else {
+                continue;
+            };
+            let failed = source.count(short.failed).min(started);
+            let disruption = Disruption {
+                failed,
+                stalled: source.count(short.stalled).min(started - failed),
+                from: source.first(short.from),
+                until: source.last(short.until),
+                ended: source.last(short.ended),
+            };
+            if disruption.requests() > 0 {
+                series.disruptions.insert(bin, disruption);
+            }
+        }
+        series
     }
 
     fn add_disruption(&mut self, bin: usize, disruption: &Disruption) {

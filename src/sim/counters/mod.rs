@@ -31,7 +31,9 @@ mod segmented;
 mod sessions;
 mod spread;
 mod station;
+mod stretch;
 mod timeline;
+mod transients;
 mod visibility;
 
 use std::ops::Range;
@@ -59,6 +61,7 @@ pub use spread::{SpreadSample, SpreadWrite};
 pub(crate) use station::LoadWeight;
 pub use station::{LoadBin, StationCounters};
 pub use timeline::{LocationSlice, NamespaceSlice, TimedSlice, Timeline};
+pub use transients::{Transient, Transients};
 pub use visibility::{StaleTimes, TimeToVisibility, WeightSums};
 
 /// Everything measured during one trial.
@@ -91,6 +94,8 @@ pub struct TrialResult {
     pub stopped_by: Option<String>,
     /// A queue, link, or quota whose behavior sampling can't reproduce, if any.
     pub unknown_queue: Option<UnmodeledQueue>,
+    /// What was still changing where a fast-forwarded trial skipped ahead.
+    pub transients: Transients,
 }
 
 impl TrialResult {
@@ -143,6 +148,7 @@ impl TrialResult {
             egress,
             fingerprint,
             events,
+            transients,
             exposure: _,
             faults: _,
             stopped_by: _,
@@ -151,6 +157,7 @@ impl TrialResult {
 
         self.fingerprint = self.fingerprint.wrapping_add(*fingerprint);
         self.events += events;
+        self.transients.merge(transients);
         self.flows.merge(flows);
         self.stations.merge(stations);
         self.egress.merge(egress);
@@ -200,6 +207,7 @@ impl TrialResult {
             faults: Vec::new(),
             stopped_by: self.stopped_by.clone(),
             unknown_queue: self.unknown_queue.clone(),
+            transients: self.transients.clone(),
             ..*self
         }
     }

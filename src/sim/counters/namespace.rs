@@ -11,6 +11,7 @@ use edgelag_model::workload::OpKind;
 use edgelag_stats::{Histogram, Resolution};
 
 use super::smoothing::even_out;
+use super::stretch::Stretch;
 use super::{
     BoundedCacheCounters, CompletedRead, FinishedOperation, Fraction, HealthSeries,
     LocationCounters, LocationSlice, Segmentable, SiblingCounters, SpreadSample, SpreadWrite,
@@ -263,6 +264,23 @@ impl NamespaceCounters {
         even_out(&mut self.all.timeline[slices.clone()], draw);
         for counters in self.locations.iter_mut().flatten() {
             even_out(&mut counters.timeline[slices.clone()], draw);
+        }
+    }
+
+    pub(super) fn stretch_series(&mut self, stretch: &Stretch) {
+        self.timeline = self.timeline.stretched(stretch);
+
+        let locations = self
+            .locations
+            .iter_mut()
+            .flatten()
+            .map(|counters| &mut **counters);
+        for counters in locations.chain([&mut self.all]) {
+            counters.timeline = stretch.slices(&counters.timeline, &LocationSlice::default());
+        }
+
+        if let Some(health) = &mut self.health {
+            **health = health.stretched(stretch);
         }
     }
 

@@ -38,7 +38,7 @@ impl<T: Segmentable> Segmented<T> {
     pub fn new(total: T, grid: &Arc<TimeGrid>) -> Self {
         Segmented {
             total,
-            segments: vec![None; grid.segments().len()],
+            segments: vec![None; grid.segment_count()],
             grid: Arc::clone(grid),
         }
     }

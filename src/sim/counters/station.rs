@@ -10,6 +10,7 @@ use edgelag_base::Time;
 use edgelag_model::case::{Case, TimeGrid};
 use edgelag_stats::{Histogram, Resolution};
 
+use super::stretch::Stretch;
 use super::{Merge, Segmentable, Segmented, merge_fields, weighted};
 
 /// A station's load and queue counters after the warm-up. Segments hold only the queue counters.
@@ -83,6 +84,19 @@ impl StationCounters {
             .min(self.measured.end)
             .since(times.start.max(self.measured.start))
             .as_nanos()
+    }
+
+    pub(super) fn stretch_series(&mut self, stretch: &Stretch) {
+        let bins = stretch.bins.iter().map(|source| {
+            let load = self.bins[source.short_bin];
+            LoadBin {
+                busy: source.amount(load.busy),
+                background: source.amount(load.background),
+                demand: source.amount(load.demand),
+                queued: source.amount(load.queued),
+            }
+        });
+        self.bins = bins.collect();
     }
 
     pub(super) fn is_compatible_with(&self, other: &StationCounters) -> bool {

@@ -10,6 +10,7 @@ use edgelag_model::workload::OpKind;
 use edgelag_stats::{EvenSplit, Histogram, Resolution};
 
 use super::smoothing::{Divisible, even_out};
+use super::stretch::Stretch;
 use super::{CompletedRead, Fraction, merge_fields};
 
 /// A slice's counters, paired with its time range.
@@ -137,6 +138,12 @@ impl Timeline {
     /// remainder.
     pub(super) fn even_out(&mut self, slices: &Range<usize>, draw: u64) {
         even_out(&mut self.slices[slices.clone()], draw);
+    }
+
+    pub(super) fn stretched(&self, stretch: &Stretch) -> Timeline {
+        let mut timeline = Timeline::new(stretch.duration);
+        timeline.slices = stretch.slices(&self.slices, &timeline.slices[0]);
+        timeline
     }
 
     /// Returns true if the two timelines have the same slice layout and can be merged.

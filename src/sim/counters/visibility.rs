@@ -146,6 +146,11 @@ impl WeightSums {
         self.squares = self.squares.saturating_add(weight * weight);
     }
 
+    /// Marks each observation as one that is about to be counted `repeats` times.
+    pub(super) fn discount(&mut self, repeats: u64) {
+        self.squares = self.squares.saturating_mul(repeats.into());
+    }
+
     /// Returns `Σw² / Σw` across all trials, clamped to at least 1. Dividing a weighted count by
     /// this value gives the effective sample size (L. Kish, Survey Sampling, 1965), which never
     /// exceeds the number of observations.

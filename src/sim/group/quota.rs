@@ -1,27 +1,45 @@
 //! Enforces a namespace's request quota.
 
-use edgelag_base::Time;
 use edgelag_model::quota::QuotaRequest;
 
+use crate::context::Context;
+use crate::counters::Transient;
 use crate::group::ReplicaGroup;
 use crate::request::Request;
-use crate::trial::Trial;
 
 impl ReplicaGroup<'_> {
     /// Charges a request against the quota, if any. Returns `false` if the request is throttled.
     pub(crate) fn try_charge_quota(
         &mut self,
-        trial: &Trial,
+        context: &mut Context,
         request: Request,
         charge: QuotaRequest,
-        now: Time,
     ) -> bool {
-        match &mut self.quota {
-            None => true,
-            // Apply only per-key limits when sampling. Shared limits either never trigger or can't
-            // be evaluated from a sample.
-            Some(quota) if trial.sample.is_some() => quota.try_charge_key(request.key, charge, now),
-            Some(quota) => quota.try_charge(request.key, charge, now),
+        let Some(quota) = &mut self.quota else {
+            return true;
+        };
+        let now = context.now();
+
+        // Apply only per-key limits when sampling. Shared limits either never trigger or can't be
+        // evaluated from a sample.
+        if context.trial.sample.is_some() {
+            return quota.try_charge_key(request.key, charge, now);
         }
+
+        if !context.trial.plateaus.is_empty() {
+            for limit in quota
+                .last_at_limit(request.key, charge, now)
+                .into_iter()
+                .flatten()
+            {
+                let transient = if limit.was_empty {
+                    Transient::RefillingQuota
+                } else {
+                    Transient::DrainingQuota
+                };
+                context.note_transient(transient, limit.at..now);
+            }
+        }
+        quota.try_charge(request.key, charge, now)
     }
 }

@@ -24,7 +24,7 @@ impl ReplicaGroup<'_> {
     /// or fails a compare-and-set.
     pub(super) fn check_admission(
         &mut self,
-        context: &Context,
+        context: &mut Context,
         running: &RunningReplicaOp,
     ) -> Option<Failure> {
         let now = context.now();
@@ -39,9 +39,7 @@ impl ReplicaGroup<'_> {
             ReplicaOpKind::Read => QuotaRequest::Read,
             ReplicaOpKind::Write => QuotaRequest::Write,
         };
-        if !running.is_probe
-            && !self.try_charge_quota(context.trial, running.request(), charge, now)
-        {
+        if !running.is_probe && !self.try_charge_quota(context, running.request(), charge) {
             return Some(Failure::Throttled);
         }
 

@@ -1,9 +1,14 @@
 //! Entry points for running a single trial to get its metrics, operation history, or key trace.
+//!
+//! For a fast-forwarded case, only [`run_trial`] reports true times. The others describe
+//! [`Case::simulated`].
 
 pub(crate) mod execution;
 #[doc(hidden)]
 pub mod inspect;
 pub(crate) mod live;
+
+use std::sync::Arc;
 
 use edgelag_base::{GarbageCollection, KeyId, NamespaceIx, Time};
 use edgelag_model::case::Case;
@@ -38,7 +43,13 @@ pub fn run_trial(
 ) -> Result<TrialResult, TrialError> {
     let mut trial = Trial::new(case, trial, on_progress);
     trial.garbage_collection = GarbageCollection::WhenLarge;
-    run_prepared(trial, execution, threads, on_progress)
+    let grid = Arc::clone(&trial.grid);
+
+    let mut result = run_prepared(trial, execution, threads, on_progress)?;
+    if let Some(fast_forward) = &case.plan.fast_forward {
+        result.stretch(case, fast_forward, &grid);
+    }
+    Ok(result)
 }
 
 /// Runs an existing `Trial` like [`run_trial`], keeping its garbage collection mode.

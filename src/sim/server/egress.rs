@@ -4,7 +4,7 @@ use edgelag_base::{Duration, Failure, LocationIx, Time};
 use edgelag_model::cache::ReadResponse;
 
 use crate::context::Context;
-use crate::counters::{Segmented, weighted};
+use crate::counters::{Merge, Segmented, Transients, weighted};
 use crate::faults::Dropped;
 use crate::request::message::Endpoints;
 use crate::request::{Phase, Response, SentValue};
@@ -20,6 +20,14 @@ impl Stations<'_> {
     /// Returns the bytes sent per location during the measurement window.
     pub(crate) fn egress(&self) -> Vec<Segmented<u128>> {
         self.links.iter().map(|link| link.egress.clone()).collect()
+    }
+
+    pub(crate) fn link_transients(&self) -> Transients {
+        let mut transients = Transients::default();
+        for link in &self.links {
+            transients.merge(&link.transients);
+        }
+        transients
     }
 
     /// Sends a value between locations and returns its queueing and transmission time, which adds

@@ -3,7 +3,7 @@
 use edgelag_base::{Duration, LocationIx, Time};
 use edgelag_model::case::{QueueRules, Resource};
 
-use crate::counters::Segmented;
+use crate::counters::{Segmented, Transient, Transients};
 use crate::server::sampled_queue::{SampledQueue, Service};
 use crate::trial::Trial;
 use crate::trial::sample::SampleWeightKey;
@@ -11,6 +11,10 @@ use crate::trial::sample::SampleWeightKey;
 pub(super) struct Link<'a> {
     /// When the link finishes transmitting the last queued value.
     pub(super) busy_until: Time,
+    /// When the link was last idle. Not updated in a sampled trial.
+    busy_since: Time,
+    /// The windows in which the link was never idle.
+    pub(super) transients: Transients,
     /// Bytes sent during the measurement window.
     pub(super) egress: Segmented<u128>,
     /// `None` unless the trial is sampled and the bandwidth is limited.
@@ -27,6 +31,8 @@ impl<'a> Link<'a> {
         let rules = trial.case.bandwidth(at).and(rules);
         Link {
             busy_until: Time::MIN,
+            busy_since: Time::MIN,
+            transients: Transients::default(),
             egress: Segmented::new(0, &trial.grid),
             sampled: rules.map(|rules| SampledQueue::new(trial, rules, Resource::Link(at))),
         }
@@ -54,10 +60,14 @@ impl<'a> Link<'a> {
                 .admit(now, service, weight_key, None)
                 .unwrap_or_default()
                 .wait
-        } else if now < trial.case.plan.queues_start_at {
+        } else if now < trial.case.plan.queues_start_at || self.busy_until <= now {
+            self.busy_since = now;
             now
         } else {
-            self.busy_until.max(now)
+            let times = self.busy_since..now;
+            self.transients
+                .note(trial.plateaus, Transient::LinkBacklog, times);
+            self.busy_until
         };
         self.busy_until = start + transmission_time;
     }

@@ -23,7 +23,7 @@ use rustc_hash::FxHashSet;
 use edgelag_base::{
     Duration, GarbageCollection, KeyId, LocationIx, NamespaceIx, ReplicaIx, RngStream, Time,
 };
-use edgelag_model::case::{Case, Delays, Namespace, TimeGrid, TrafficStream};
+use edgelag_model::case::{Case, Delays, Namespace, Plateau, TimeGrid, TrafficStream};
 use edgelag_model::faults::{Fault, Occurrence};
 use edgelag_model::network::{Leg, Network};
 use edgelag_model::replication::{Message, Participant};
@@ -58,7 +58,10 @@ pub(crate) enum OpScope {
 
 /// The immutable context for one trial of a case.
 pub(crate) struct Trial<'a> {
+    /// The case that is simulated, which may be a shortened one.
     pub(crate) case: &'a Case,
+    /// The plateaus that the case's windows stand for. Empty unless it's a shortened one.
+    pub(crate) plateaus: &'a [Plateau],
     pub(crate) number: u32,
     /// Cached from [`Case::starts_at`], which scans every namespace.
     pub(crate) starts_at: Time,
@@ -100,6 +103,12 @@ pub(crate) struct Trial<'a> {
 impl<'a> Trial<'a> {
     /// Sets up a trial, drawing its faults and sample. `number` is zero-based.
     pub(crate) fn new(case: &'a Case, number: u32, on_progress: &'a OnProgress<'a>) -> Trial<'a> {
+        let (grid, plateaus) = match &case.plan.fast_forward {
+            Some(skip) => (TimeGrid::new(case).shortened(skip), &skip.plateaus[..]),
+            None => (TimeGrid::new(case), &[][..]),
+        };
+        let case = case.simulated();
+
         let rng_stream = RngStream::for_trial(case.seed, number);
         let faults = draw_faults(case, rng_stream);
         let keys: Vec<ClientKeys> = case
@@ -130,6 +139,7 @@ impl<'a> Trial<'a> {
 
         Trial {
             case,
+            plateaus,
             number,
             starts_at: case.starts_at(),
             traffic_end: case.traffic_end(),
@@ -145,7 +155,7 @@ impl<'a> Trial<'a> {
             sizes,
             detours: Detours::new(case),
             slowest_reads: read_times::slowest_reads(case),
-            grid: Arc::new(TimeGrid::new(case)),
+            grid: Arc::new(grid),
             faults,
             garbage_collection: GarbageCollection::Never,
             max_timers: case.max_timers(),

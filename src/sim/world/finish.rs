@@ -1,7 +1,7 @@
 //! Collects a finished trial's measurements into a `TrialResult`.
 
 use super::World;
-use crate::counters::TrialResult;
+use crate::counters::{Merge, TrialResult};
 use crate::faults::Faults;
 use crate::meter::Meter;
 use crate::session::history::History;
@@ -64,7 +64,11 @@ impl World<'_> {
         self.caches.count_contents(trial, &mut self.meters);
 
         let namespaces: Vec<_> = self.meters.into_iter().map(Meter::into_counters).collect();
+        let mut transients = self.stations.link_transients();
+        transients.merge(&self.context.transients);
+
         let mut result = TrialResult {
+            transients,
             unknown_queue: self.stations.unmodeled_queue(trial, &namespaces),
             fingerprint: self.context.fingerprint,
             events: self.context.events,

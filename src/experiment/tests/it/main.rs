@@ -9,6 +9,7 @@
 mod cost;
 mod coverage;
 mod evidence;
+mod fast_forward;
 mod flows;
 mod percentiles;
 mod sampling;

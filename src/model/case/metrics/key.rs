@@ -264,6 +264,21 @@ impl MetricKey {
         ) && !self.is_maximum()
     }
 
+    /// Returns true if the metric can depend on how many writes a replica has missed. The others
+    /// describe load, latency, and errors.
+    pub fn depends_on_missed_writes(self) -> bool {
+        !self.definition().counts_traffic
+            && !matches!(
+                self.name,
+                MetricName::Latency
+                    | MetricName::ErrorRate
+                    | MetricName::Retries
+                    | MetricName::Hedges
+                    | MetricName::LongestOutage
+                    | MetricName::FailedRequests
+            )
+    }
+
     /// Returns true if the metric describes flows, which can span namespaces.
     pub fn is_flow_metric(self) -> bool {
         self.definition().is_flow_metric

@@ -224,12 +224,12 @@ impl Case {
         sample.is_none_or(|sample| sample.fills_caches)
     }
 
-    /// Estimates the work per trial, in operations. Without sampling, this equals
-    /// [`Case::operations`].
+    /// Estimates the work per trial, in operations. If a trial simulates all traffic at all
+    /// times, this equals [`Case::operations`].
     pub fn simulated_operations(&self) -> f64 {
         match &self.plan.sample {
             Some(sample) => sample.operations,
-            None => self.operations(),
+            None => self.simulated().operations(),
         }
     }
 

@@ -104,11 +104,12 @@ impl TypicalWeights {
 }
 
 impl Case {
-    /// Returns the sampling weights for `namespace`, or unit weights if the case isn't sampled.
+    /// Returns the sampling weights for `namespace`, or unit weights if the case is simulated
+    /// in full.
     pub fn typical_weights(&self, namespace: NamespaceIx) -> TypicalWeights {
         match &self.plan.sample {
             Some(sample) => sample.weights[namespace],
-            None => TypicalWeights::ONE,
+            None => self.unsampled_weights(),
         }
     }
 
@@ -127,6 +128,15 @@ impl Case {
         let weights = self.plan.sample.iter().flat_map(|sample| &sample.weights);
         weights
             .copied()
-            .fold(TypicalWeights::ONE, TypicalWeights::max)
+            .fold(self.unsampled_weights(), TypicalWeights::max)
+    }
+
+    fn unsampled_weights(&self) -> TypicalWeights {
+        match &self.plan.fast_forward {
+            Some(fast_forward) => {
+                fast_forward.weights(std::iter::once(self.plan.warmup..self.plan.duration))
+            }
+            None => TypicalWeights::ONE,
+        }
     }
 }

@@ -114,6 +114,7 @@ fn run_writes(
         faults: Vec::new(),
         stopped_by: None,
         unknown_queue: None,
+        transients: world.context.transients,
     };
     let log = TrialLog {
         namespaces: logs,

@@ -3,6 +3,7 @@
 use edgelag_base::{Duration, ReplicaIx};
 
 use crate::context::Context;
+use crate::counters::Transient;
 use crate::event::priority;
 use crate::event::{Event, MembershipChange};
 use crate::group::ReplicaGroup;
@@ -121,6 +122,8 @@ impl ReplicaGroup<'_> {
         delay: Duration,
         change: MembershipChange,
     ) {
+        context.note_transient(Transient::Timer, context.now()..context.now() + delay);
+
         let event = Event::Membership(self.index, change);
         context.schedule_after(delay, priority::WRITE, event);
     }

@@ -1,0 +1,153 @@
+//! Tests that incidents at production rates get their verdict with default settings, whether their
+//! keys are sampled or their time is fast-forwarded.
+
+use std::ops::RangeInclusive;
+
+use indoc::{formatdoc, indoc};
+use serde_json::Value;
+
+use crate::edgelag::TestDir;
+use crate::json_results::run;
+
+#[track_caller]
+fn assert_verdict(text: &str, options: &str, status: &str, expected: RangeInclusive<f64>) {
+    let results = run(text, options);
+    let check: &Value = &results["thresholds"][0];
+
+    assert_eq!(check["status"], status, "{check}");
+    assert!(
+        expected.contains(&check["value"].as_f64().unwrap()),
+        "{check}"
+    );
+}
+
+/// Each machine is M/M/8 at 50%, so the p99 is that of the service time: 1 ms × ln 100.
+#[test]
+#[ignore = "slow"]
+fn sampled_queue_admits_updates() {
+    let text = indoc! {r#"
+        require = ["read.p99 < 20ms"]
+        peak.sale = { factor = 2, for = "10min" }
+        client.app = { at = "us-east-1", reads = "40000/s", updates = "10/s" }
+
+        [namespace.db]
+        keys = 5_000_000
+        replicas = ["us-east-1"]
+        machines = 20
+        concurrency = 8
+        service.exponential.mean = "1ms"
+    "#};
+    assert_verdict(text, "", "pass", 0.0042..=0.0052);
+}
+
+/// A read takes 10 ms until its hedge, a round trip between zones, and the tail of a 1 ms service time.
+const HEDGED_SLOW_REPLICA: &str = indoc! {r#"
+    require = ["read.p99 < 30ms"]
+    client.app = { at = "us-east-1", reads = "50000/s", writes = "5000/s" }
+    fault.slow = { what.site-slow = { at = "us-east-1.2", added = "50ms" }, for = "5min" }
+
+    [namespace.db]
+    keys = 20_000_000
+    replicas = { us-east-1 = 3 }
+    replication.quorum = { r = 2, w = 2, coordinator = "local", reads_to = "random", hedge = "10ms" }
+    machines = 6
+    concurrency = 16
+    service.exponential.mean = "1ms"
+"#};
+
+#[test]
+#[ignore = "slow"]
+fn hedges_are_fast_forwarded() {
+    assert_verdict(HEDGED_SLOW_REPLICA, "", "pass", 0.015..=0.017);
+}
+
+#[test]
+fn history_rejects_a_fast_forwarded_case() {
+    let dir = TestDir::empty().file("case.toml", HEDGED_SLOW_REPLICA);
+    let output = dir.edgelag("history export case.toml").run().exits(2);
+    assert!(
+        output.stderr().contains("needs all operations"),
+        "{}",
+        output.stderr()
+    );
+}
+
+/// Machines are 75% busy in the peak. Once one queue exceeds 10 ms, its reads are hedged to the other
+/// replica, which hedges back, and both get 150%. A window of a few seconds can miss the start.
+#[test]
+#[ignore = "slow"]
+fn hedge_storm_never_passes() {
+    let text = indoc! {r#"
+        require = ["read.p99 < 200ms"]
+        peak.sale = { factor = 1.5, for = "15min" }
+        client.app = { at = ["IAD", "EWR"], reads = "14000/s", writes = "500/s", hedge.after = "10ms" }
+
+        [namespace.kv]
+        keys = 1_000_000
+        replicas = ["IAD", "EWR"]
+        replication.primary-backup.lag = "50ms"
+        machines = 8
+        concurrency = 4
+        service.exponential.mean = "2ms"
+    "#};
+    assert_ne!(run(text, "")["thresholds"][0]["status"], "pass");
+}
+
+/// A minute's tokens drain in the first 300 s of the peak, and then a sixth of the reads fail. Any
+/// shorter plateau has no errors.
+fn draining_quota(reads_per_second: u32) -> String {
+    formatdoc! {r#"
+        require = ["error_rate < 1%"]
+        peak.sale = {{ factor = 2, for = "15min" }}
+        client.app = {{ at = "IAD", reads = "{reads_per_second}/s" }}
+        namespace.kv = {{ keys = 100_000, replicas = ["IAD"], quota.reads = "{}/min" }}
+    "#, 100 * reads_per_second}
+}
+
+#[test]
+#[ignore = "slow"]
+fn draining_quota_fails_at_any_rate() {
+    for rate in [60, 6_000] {
+        assert_verdict(&draining_quota(rate), "", "fail", 0.1..=0.12);
+    }
+}
+
+/// The peak leaves (520 − 400)/s × 20 s = 2,400 requests, which drain at 140/s.
+#[test]
+#[ignore = "slow"]
+fn temporary_overload_is_followed_until_it_drains() {
+    let text = indoc! {r#"
+        require = ["recovery < 60s"]
+        peak.sale = { factor = 2, for = "20s" }
+        client.app = { at = "IAD", reads = "260/s" }
+        namespace.kv = { keys = 100_000, replicas = ["IAD"], concurrency = 4, service = "10ms" }
+    "#};
+    assert_verdict(text, "", "pass", 16.0..=22.0);
+}
+
+/// The replica serves 3,200 requests/s, and the caches miss about 46,000/s. The reads that wait for
+/// those fetches aren't in any queue, but they would exhaust the memory.
+#[test]
+#[ignore = "slow"]
+fn overload_behind_a_cache_fails_before_memory_runs_out() {
+    let text = indoc! {r#"
+        limits.memory = "2GiB"
+        require = ["error_rate < 1%"]
+        client.users = { at = ["IAD", "FRA", "NRT"], reads = "200000/s", access = "2ms" }
+
+        [namespace.kv]
+        keys = { count = 10_000_000, popularity.zipf = 0.99 }
+        replicas = ["IAD"]
+        machines = 2
+        concurrency = 8
+        service = "5ms"
+        cache.edge.ttl = "60s"
+    "#};
+    let dir = TestDir::empty().file("case.toml", text);
+    let output = dir.edgelag("run case.toml --threads 1").run().exits(1);
+    assert!(
+        output.stdout().contains("FAIL: overload"),
+        "{}",
+        output.stdout()
+    );
+}
