@@ -76,7 +76,7 @@ fn day_starts_with_its_backlog() {
 #[test]
 #[ignore = "slow"]
 fn downtime_counts_rare_clients_at_either_end_of_a_link() {
-    assert_verdict("downtime-behind-link", "fail", 60.0..=150.0);
+    assert_fails_on_rare_events("downtime-behind-link", 60.0..=150.0);
 }
 
 #[test]
