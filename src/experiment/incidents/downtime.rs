@@ -24,7 +24,7 @@ use edgelag_stats::{
 use super::MAX_BATCHES;
 use super::phases::Phases;
 use super::recovery::is_isolated;
-use crate::trials::CaseTrials;
+use crate::trials::{CaseTrials, fraction_by_trial};
 
 /// Service is down while the fraction of failed or stalled requests exceeds its baseline by more
 /// than this margin, or is within this margin of 100%.
@@ -435,6 +435,8 @@ struct TimedOutage {
     /// Bounds on `seconds`, given the request count and spacing.
     min_seconds: f64,
     max_seconds: f64,
+    /// The downtime that the fraction of disrupted requests proves, however much the trials differ.
+    proven_seconds: f64,
     /// The number of requests started during the downtime.
     requests: f64,
     disruption: Option<Disruption>,
@@ -530,7 +532,8 @@ impl OutageTimer<'_> {
             trials.len(),
             self.analyses,
         );
-        if let Some((_, high)) = &mut seconds.interval {
+        if let Some((low, high)) = &mut seconds.interval {
+            *low = low.max(outage.proven_seconds);
             *high = high.min(ceiling.max(outage.max_seconds));
         }
         if outage.is_ongoing {
@@ -706,6 +709,29 @@ impl OutageTimer<'_> {
         bins
     }
 
+    /// Returns a lower confidence bound on the fraction of `run` in which a trial's service is down.
+    ///
+    /// Requests sample the time at random, so they bound it even if they are too few to show when an
+    /// outage starts and ends.
+    fn min_time_down(&self, trials: &[&RequestSeries], run: &Run) -> f64 {
+        let bins = self.grid.bins_in(run.times.clone());
+        let counts = trials.iter().map(|series| {
+            let started = series.started_in(bins.clone());
+            let disruption = series.disruption_in(bins.clone());
+            let disrupted = disruption.as_ref().map_or(0, Disruption::requests);
+            (disrupted.min(started), started)
+        });
+
+        let fraction = fraction_by_trial(counts);
+        let disrupted = fraction.and_then(|fraction| {
+            fraction
+                .with_interim_interval(self.analyses)
+                .estimate
+                .interval
+        });
+        disrupted.map_or(0.0, |(low, _)| (low - self.limit(trials).end).max(0.0))
+    }
+
     fn add_down_run(
         &self,
         outage: &mut TimedOutage,
@@ -751,11 +777,11 @@ impl OutageTimer<'_> {
         }
 
         outage.seconds += seconds;
-        outage.min_seconds += if is_certain {
-            seconds.min(pooled.seconds())
-        } else {
-            0.0
-        };
+        if is_certain {
+            let observed = seconds.min(pooled.seconds());
+            outage.min_seconds += observed;
+            outage.proven_seconds += observed * self.min_time_down(trials, run);
+        }
         outage.max_seconds += seconds + UNSEEN_EVENTS * gap;
         let bins = self.grid.bins_in(run.times.clone());
         let started: u64 = trials

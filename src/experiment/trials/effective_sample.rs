@@ -22,6 +22,13 @@ use edgelag_stats::{IntervalEstimate, TrialEstimate, estimate_fraction, estimate
 
 use super::case_trials::{CaseTrials, per_trial};
 
+/// Estimates a fraction from one `(hits, n)` pair per trial, where a trial's operations may all share
+/// their fate. Each trial that has any counts as one observation.
+pub(crate) fn fraction_by_trial(trials: impl Iterator<Item = (u64, u64)>) -> Option<TrialEstimate> {
+    let observed: Vec<(u64, u64)> = trials.filter(|&(_, n)| n > 0).collect();
+    estimate_fraction(&observed, observed.len() as u64)
+}
+
 /// Counts of independent events across all trials, from which each metric's effective sample size
 /// is derived.
 #[derive(Clone, Copy, PartialEq, Debug)]

@@ -10,7 +10,7 @@ mod saved;
 
 pub use case_trials::CaseTrials;
 pub use case_trials::per_trial;
-pub(crate) use effective_sample::{EffectiveSample, min_idle_fraction};
+pub(crate) use effective_sample::{EffectiveSample, fraction_by_trial, min_idle_fraction};
 pub(crate) use flow_changes::changes_per_trial;
 pub(crate) use longest_stale::MaxStaleness;
 pub use plan::{ExperimentPlan, TrialId};
