@@ -46,4 +46,5 @@ pub use sampling::{widest_strata, work_for_hedges};
 pub use schedule::Schedule;
 pub use sizing::{TrialTimes, has_timeline, required_warmup};
 pub use start_times::StartTimes;
+pub use steady_state::existence_settling_time;
 pub use tuning::{DEFAULT_OPERATIONS, SAMPLED_ABOVE, TURNOVERS};

@@ -15,7 +15,7 @@ use std::collections::BTreeMap;
 use edgelag_base::dist::Dist;
 use edgelag_base::{Duration, LocationIx, NamespaceIx, RateLimit, Time};
 use edgelag_model::cache::{EvictionSpec, PurgeSpec, Tier, TierSpec};
-use edgelag_model::case::{Case, ClientGroup, Delays, Namespace, TrafficStream};
+use edgelag_model::case::{Case, ClientGroup, Delays, FlowStep, Namespace, TrafficStream};
 use edgelag_model::conflicts::UpdatesSpec;
 use edgelag_model::faults::{FaultEffect, FaultSchedule, LinkImpairment};
 use edgelag_model::quota::{ExhaustedLimits, PartitionLimit, QuotaSpec};
@@ -48,12 +48,12 @@ struct NamespaceStart {
     /// When the namespace's clients start. Never later than time zero.
     starts_at: Time,
     cooldown: Duration,
-    /// The namespace's steady-state contents, or `None` if its values never expire.
+    /// The namespace's steady-state contents, or `None` if no write removes a value.
     initial_values: Option<InitialValues>,
     exhausted: ExhaustedLimits,
 }
 
-/// The steady-state contents of a namespace whose writes can expire.
+/// The steady-state contents of a namespace whose values can expire or be deleted.
 #[derive(Debug)]
 struct InitialValues {
     /// The fraction of keys whose last write stored a value that never expires.
@@ -122,45 +122,47 @@ impl StartPlan {
 impl NamespaceStart {
     fn new(case: &Case, index: NamespaceIx) -> NamespaceStart {
         let cooldown = cooldown(case, index);
+        let initial_values = initial_values(case, case.ultimate_source(index));
         if case.starts_cold || !can_start_early(case, index) {
             return NamespaceStart {
                 starts_at: Time::ZERO,
                 cooldown,
-                initial_values: None,
+                initial_values,
                 exhausted: ExhaustedLimits::default(),
             };
         }
         NamespaceStart {
             starts_at: Time::ZERO.earlier_by(settling_time(case, index)),
             cooldown,
-            initial_values: initial_values(case, index),
+            initial_values,
             exhausted: exhausted_limits(case, index),
         }
     }
 }
 
-/// Estimates how many keys hold a value in steady state, or returns `None` if values never expire.
+/// Estimates how many keys hold a value in steady state. Returns `None` if trials start with the keys
+/// that the scenario says exist.
 ///
 /// A key needs an initial value only if its last write stored a permanent one. A value that can
 /// expire is either written during the settling time, which is simulated, or has already expired.
 fn initial_values(case: &Case, index: NamespaceIx) -> Option<InitialValues> {
-    if case.writers(index).all(|group| group.expires.is_none()) {
-        return None;
-    }
-
-    let total_rate: f64 = case
-        .writers(index)
+    let has_expiry = case.writers(index).any(|group| group.expires.is_some());
+    let permanent_rate: f64 = last_writers(case, index)
+        .map(permanent_writes_per_second)
+        .sum();
+    let total_rate: f64 = last_writers(case, index)
         .map(ClientGroup::writes_per_second)
         .sum();
-    let permanent_rate: f64 = case
+
+    // Deletes alone have no steady state but an empty store, which nobody asks about.
+    let stores_values = case
         .writers(index)
-        .filter(|group| group.expires.is_none())
-        .flat_map(|group| &group.streams)
-        .map(|stream| {
-            stream.per_second
-                * (stream.mix.fraction(OpKind::Write) + stream.mix.fraction(OpKind::Update))
-        })
-        .sum();
+        .any(|group| permanent_writes_per_second(group) > 0.0);
+    let is_explicit = case.namespaces[index].catalog.explicit_existing().is_some();
+    let follows_deletes = stores_values && !is_explicit && case.writers(index).any(deletes);
+    if case.starts_cold || !can_start_early(case, index) || !(has_expiry || follows_deletes) {
+        return None;
+    }
 
     let permanent_fraction = if total_rate > 0.0 {
         (permanent_rate / total_rate).min(1.0)
@@ -171,6 +173,54 @@ fn initial_values(case: &Case, index: NamespaceIx) -> Option<InitialValues> {
         permanent_fraction,
         unexpired: unexpired_values(case, index),
     })
+}
+
+fn deletes(writers: &ClientGroup) -> bool {
+    writers.mix.fraction(OpKind::Delete) > 0.0
+}
+
+fn permanent_writes_per_second(writers: &ClientGroup) -> f64 {
+    let streams = writers.streams.iter().filter(|_| writers.expires.is_none());
+    streams
+        .map(|stream| {
+            stream.per_second
+                * (stream.mix.fraction(OpKind::Write) + stream.mix.fraction(OpKind::Update))
+        })
+        .sum()
+}
+
+/// Iterates over a namespace's writers, except for flow steps whose key a later step writes again.
+fn last_writers(case: &Case, index: NamespaceIx) -> impl Iterator<Item = &ClientGroup> {
+    case.writers(index).filter(|writers| {
+        writers.step.is_none_or(|step| {
+            let steps = &case.flows[step.flow].steps[step.index..];
+            let key = |step: &FlowStep| (step.namespace, step.item_draw, step.key);
+            let mut later = steps[1..].iter();
+            !later.any(|later| later.kind != OpKind::Read && key(later) == key(&steps[0]))
+        })
+    })
+}
+
+/// Returns how long it takes until the right keys of a namespace exist.
+///
+/// Trials start with the same chance for every key. That's exact, and the result is zero, unless some
+/// keys are more likely than others to lose their value rather than get one.
+pub fn existence_settling_time(case: &Case, index: NamespaceIx) -> Duration {
+    let index = case.ultimate_source(index);
+    let stores_values = |group: &&ClientGroup| permanent_writes_per_second(group) > 0.0;
+    let removes_values = |group: &&ClientGroup| group.expires.is_some() || deletes(group);
+
+    let is_uneven = last_writers(case, index)
+        .filter(stores_values)
+        .any(|writers| {
+            let mut removers = last_writers(case, index).filter(removes_values);
+            removers.any(|removers| !removers.writes_same_keys_as(writers))
+        });
+    if is_uneven && initial_values(case, index).is_some() {
+        time_to_rewrite(case, index)
+    } else {
+        Duration::ZERO
+    }
 }
 
 /// Estimates how many keys hold a value that will expire but hasn't yet.

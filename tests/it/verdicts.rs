@@ -76,7 +76,7 @@ fn day_starts_with_its_backlog() {
 #[test]
 #[ignore = "slow"]
 fn downtime_counts_rare_clients_at_either_end_of_a_link() {
-    assert_fails_on_rare_events("downtime-behind-link", 60.0..=150.0);
+    assert_verdict("downtime-behind-link", "fail", 60.0..=150.0);
 }
 
 #[test]
@@ -236,6 +236,76 @@ fn random_fault_does_not_hide_a_catch_up() {
 #[ignore = "slow"]
 fn drifting_metric_is_followed() {
     assert_verdict("deletes-drift", "fail", 0.42..=0.62);
+}
+
+/// A key exists if its last write wasn't a delete, however long it takes to write them all.
+#[test]
+fn deletes_start_in_steady_state() {
+    let text = "trials = 4\n\
+                duration = '20s'\n\
+                namespace.kv = { keys = 10_000_000, replicas = ['IAD'] }\n\
+                client.users = { at = 'IAD', reads = '500/s', writes = '3/s', deletes = '1/s' }";
+
+    let expectations = [
+        ("", 0.25),
+        ("--set client.users.deletes=9/s", 0.75),
+        ("--set namespace.kv.keys.popularity.zipf=0.5", 0.25),
+        ("--set namespace.kv.keys.existing=90%", 0.1),
+        ("--set namespace.kv.keys.existing=100%", 0.0),
+        ("--set start=cold", 0.0),
+        ("--set client.users.writes=0/s", 0.0),
+    ];
+    for (options, expected) in expectations {
+        let results = run(text, options);
+        let not_found = metric(&results, "not_found")["value"].as_f64().unwrap();
+        assert!(
+            (not_found - expected).abs() < 0.015,
+            "{not_found} with {options}"
+        );
+    }
+}
+
+/// The hot tenth of the keys gets 0.09 writes/s each and the rest 0.0011, against 0.01 deletes/s. So
+/// 10% of the hot keys and 90% of the others are missing, where the total rates suggest half.
+#[test]
+fn deletes_of_other_keys_than_the_writes_settle() {
+    let text = "duration = '20s'\n\
+                namespace.kv = { keys = 1_000, replicas = ['IAD'] }\n\
+                client.users = { at = 'IAD', reads = '100/s', deletes = '10/s' }\n\
+                [client.editors]\n\
+                at = 'IAD'\n\
+                writes = '10/s'\n\
+                keys.popularity.hot-spot = { keys = '10%', operations = '90%' }";
+
+    let not_found = metric(&run(text, ""), "not_found")["value"]
+        .as_f64()
+        .unwrap();
+    assert!((not_found - 0.82).abs() < 0.05, "{not_found}");
+
+    // With many keys, that takes too long. Only the metrics that depend on it are unknown.
+    let options = "--set kv.keys=50000000 --require not_found<60% --require read.p99<1s";
+    let results = run(text, options);
+    assert_eq!(results["thresholds"][0]["status"], "inconclusive");
+    assert_eq!(results["thresholds"][1]["status"], "pass");
+}
+
+#[test]
+fn last_step_of_a_flow_decides_whether_its_key_exists() {
+    let text = "trials = 2\n\
+                duration = '20s'\n\
+                namespace.kv = { keys = 1_000_000, replicas = ['IAD'] }\n\
+                client.users = { at = 'IAD', reads = '500/s' }\n\
+                client.jobs = { at = 'IAD', arrivals.poisson = '1/s', steps = [{ A = 'kv' }, { B = 'kv' }] }";
+
+    for (first, last, expected) in [("delete", "write", 0.0), ("write", "delete", 1.0)] {
+        let text = text
+            .replace("{ A", &format!("{{ {first}"))
+            .replace("{ B", &format!("{{ {last}"));
+        let not_found = metric(&run(&text, ""), "not_found")["value"]
+            .as_f64()
+            .unwrap();
+        assert!((not_found - expected).abs() < 0.01, "{not_found}");
+    }
 }
 
 /// Three writes an hour cost 2,160 × $100 per million = $0.22 a month.

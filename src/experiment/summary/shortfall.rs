@@ -16,7 +16,7 @@ use rustc_hash::FxHashMap;
 use edgelag_base::{Duration, NamespaceIx, Probability, StationIx, Time};
 use edgelag_model::case::{Extension, MetricName, Namespace, OpLabel, SLICES, Unit};
 use edgelag_model::price::CostItem;
-use edgelag_plan::has_timeline;
+use edgelag_plan::{DEFAULT_OPERATIONS, existence_settling_time, has_timeline};
 use edgelag_sim::counters::NamespaceCounters;
 use edgelag_stats::{InterimAnalyses, Outcomes, difference, estimate_ratio};
 
@@ -58,6 +58,7 @@ impl Shortfall {
         shortfall.check_timers(rows, trials, phases);
         shortfall.check_daily_backlog(rows, trials, phases);
         shortfall.check_drift(rows, trials);
+        shortfall.check_existing_keys(rows, trials);
         shortfall
     }
 
@@ -217,13 +218,47 @@ impl Shortfall {
         }
     }
 
+    /// Checks that the trials began early enough for the right keys to exist. That can take months,
+    /// which no trial would show as a drift.
+    fn check_existing_keys(&mut self, rows: &mut [SummaryRow], trials: &CaseTrials) {
+        let case = trials.case;
+        for index in case.namespace_indices() {
+            let needed = existence_settling_time(case, index);
+            if needed <= Time::ZERO.since(case.plan.namespaces[index].starts_at) {
+                continue;
+            }
+
+            // A longer lead would force a sample, which says less about all the other metrics.
+            let rate = case.operations() / case.simulated_span().as_secs_f64();
+            if rate * needed.as_secs_f64() <= DEFAULT_OPERATIONS {
+                self.lead = self.lead.max(needed);
+            }
+
+            let namespace = &case.namespaces[index];
+            let mut tiers = namespace.tiers();
+            let affects_caches = tiers.any(|tier| !tier.negative || tier.negative_ttl.is_some());
+            for row in rows
+                .iter_mut()
+                .filter(|row| row.namespace() == Some(&namespace.name))
+            {
+                let depends_on_caches = row.metric() == MetricName::OriginRequests
+                    || Gauge::ALL.into_iter().any(|gauge| gauge.describes(row));
+                if row.metric() == MetricName::NotFound || (affects_caches && depends_on_caches) {
+                    remove_bound(row, Trend::Rising);
+                    remove_bound(row, Trend::Falling);
+                }
+            }
+        }
+    }
+
     /// Checks that a stationary case had reached its steady state. With a `duration` of its own, or
     /// with keys that are yet to be created, a scenario asks about its beginning instead.
     fn check_drift(&mut self, rows: &mut [SummaryRow], trials: &CaseTrials) {
         let case = trials.case;
-        let mut namespaces = case.namespaces.iter();
-        let lacks_keys =
-            namespaces.any(|namespace| namespace.catalog.existing_fraction() != Probability::ONE);
+        let namespaces = case.namespaces.iter();
+        let mut fractions =
+            namespaces.filter_map(|namespace| namespace.catalog.explicit_existing());
+        let lacks_keys = fractions.any(|existing| existing != Probability::ONE);
         if has_timeline(case)
             || lacks_keys
             || !case.plan.is_auto_sized

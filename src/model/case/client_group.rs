@@ -64,6 +64,15 @@ impl ClientGroup {
         }
     }
 
+    /// Returns true if both groups spread their writes over the keys in the same way.
+    pub fn writes_same_keys_as(&self, other: &ClientGroup) -> bool {
+        match (&self.write_keys, &other.write_keys) {
+            (None, None) => true,
+            (Some(own), Some(other)) => Arc::ptr_eq(own, other) || own.is_like(other),
+            (Some(_), None) | (None, Some(_)) => false,
+        }
+    }
+
     /// Returns true if any stream is closed-loop, meaning that clients wait for a response before
     /// starting their next operation.
     pub fn has_closed_loop(&self) -> bool {
@@ -137,6 +146,13 @@ pub struct ClientGroupKeys {
 }
 
 impl ClientGroupKeys {
+    fn is_like(&self, other: &ClientGroupKeys) -> bool {
+        self.popularity.spec() == other.popularity.spec()
+            && self.order == other.order
+            && self.home.is_none()
+            && other.home.is_none()
+    }
+
     /// Creates a uniform distribution over `count` keys.
     ///
     /// # Panics

@@ -10,7 +10,7 @@ use serde::de::value::{I64Deserializer, MapAccessDeserializer};
 use serde::de::{Deserializer, Error, MapAccess, Visitor};
 
 use edgelag_base::dist::Dist;
-use edgelag_base::{Bytes, InitialVersions, InputError, KeyId, Probability, RngStream, defaults};
+use edgelag_base::{Bytes, InitialVersions, InputError, KeyId, Probability, RngStream};
 
 use super::popularity::{Popularity, PopularitySpec};
 
@@ -40,10 +40,9 @@ pub(crate) struct KeysSpec {
     /// Value size, sampled once per key; default 1 kB.
     #[serde(default = "one_kilobyte")]
     pub(crate) size: Dist<Bytes>,
-    /// Fraction of keys that exist when a trial starts; default 1. Reading any other key returns
-    /// "not found" until it is first written.
-    #[serde(default = "defaults::all")]
-    pub(crate) existing: Probability,
+    /// Fraction of keys that exist when a trial starts. Reading any other key returns "not found"
+    /// until it is first written. Default: all, or as many as the deletes leave in the long run.
+    pub(crate) existing: Option<Probability>,
 }
 
 impl KeysSpec {
@@ -53,7 +52,7 @@ impl KeysSpec {
             count,
             popularity: PopularitySpec::Uniform,
             size: one_kilobyte(),
-            existing: Probability::ONE,
+            existing: None,
         }
     }
 }
@@ -76,6 +75,8 @@ pub struct Keys {
     /// Value sizes from traces, indexed by key. These override `size`.
     traced_sizes: Arc<[Option<Bytes>]>,
     existing: Probability,
+    /// `existing` as the scenario specifies it, if it does.
+    explicit_existing: Option<Probability>,
     /// Expected number of unexpired values left by writes before time zero. Excludes the values
     /// that `existing` accounts for.
     expiring_values: f64,
@@ -108,7 +109,8 @@ impl TryFrom<KeysSpec> for Keys {
             constant_size,
             mean_size,
             traced_sizes: Arc::default(),
-            existing: spec.existing,
+            existing: spec.existing.unwrap_or(Probability::ONE),
+            explicit_existing: spec.existing,
             expiring_values: 0.0,
         })
     }
@@ -170,7 +172,7 @@ impl Keys {
             count: Some(count as u64),
             popularity: self.popularity.spec(),
             size: self.size,
-            existing: self.existing,
+            existing: self.explicit_existing,
         })
     }
 
@@ -240,7 +242,12 @@ impl Keys {
         self.existing
     }
 
-    /// Adjusts the initial state for expiration by keeping only `fraction` (0 to 1) of the
+    /// Returns the scenario's own `existing`, before any values expire or are deleted.
+    pub fn explicit_existing(&self) -> Option<Probability> {
+        self.explicit_existing
+    }
+
+    /// Adjusts the initial state for expiration and deletes by keeping only `fraction` (0 to 1) of the
     /// preexisting keys. `unexpired_keys` is the expected number of keys that still hold an
     /// expiring value written before time zero.
     pub fn keep_existing(&mut self, fraction: f64, unexpired_keys: f64) {

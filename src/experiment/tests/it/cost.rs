@@ -34,7 +34,7 @@ fn cost(summary: &Summary, namespace: &str, item: &str) -> f64 {
 
 const CUSTOM_PRICED: &str = indoc! {"
     [namespace.own]
-    keys = { count = 3_000, size.constant = '1MB' }
+    keys = { count = 3_000, size.constant = '1MB', existing = 1 }
     replicas = ['here', 'there', 'yonder']
     replication.quorum = { r = 1, w = 2 }
     visibility = { delays = [], writes = 0 }

@@ -57,7 +57,7 @@ fn session_token_for_expired_tombstone_times_out() {
         trials = 1
         duration = "20s"
         [namespace.kv]
-        keys.count = 200
+        keys = { count = 200, existing = 1 }
         replicas = ["FRA", "SIN"]
         replication.gossip = { every = "100ms", tombstones = "0s" }
         token.when_behind = "wait"

@@ -120,7 +120,7 @@ fn dynamodb_bills_large_values_as_multiple_units() {
 /// multipliers as writes: (100 − 25) × 0.25 × 2.045 / 0.625 = 61.35 USD.
 #[test]
 fn dynamodb_bills_storage_per_region() {
-    let keys = "namespace.kv.keys={ count = 250000, size.constant = '400kB' }";
+    let keys = "namespace.kv.keys={ count = 250000, size.constant = '400kB', existing = 1 }";
     assert_costs(
         "dynamodb-mrec",
         "aws:us-east-1",
@@ -155,6 +155,6 @@ fn cosmos_db_bills_by_request_units() {
 /// Three regions each store 1,000 × 1 MB, for a total of 3 GB at 0.25 USD/GB.
 #[test]
 fn cosmos_db_bills_storage_per_region() {
-    let keys = "namespace.kv.keys={ count = 1000, size.constant = '1MB' }";
+    let keys = "namespace.kv.keys={ count = 1000, size.constant = '1MB', existing = 1 }";
     assert_costs("cosmos-strong", "azure:eastus", keys, &[("storage", 0.75)]);
 }
