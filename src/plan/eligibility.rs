@@ -42,27 +42,21 @@ pub struct SamplingObstacle {
     /// The dotted path of the offending scenario key or of a key nested under it. `*` matches any
     /// name.
     pub key: String,
-    /// A suggested fix, including its side effects.
-    pub fix: String,
 }
 
 impl SamplingObstacle {
     /// Creates an obstacle that points at the scenario's `[table.name]` section.
     fn in_table(table: &str, name: &str, blocker: SamplingBlocker) -> SamplingObstacle {
-        let explanation = blocker.explain();
         SamplingObstacle {
-            reason: format!("{table} `{name}` {}", explanation.predicate),
+            reason: format!("{table} `{name}` {}", blocker.predicate()),
             key: format!("{table}.{}.{}", quoted(name), blocker.name()),
-            fix: explanation.fix.to_owned(),
         }
     }
 
     fn in_scenario(blocker: SamplingBlocker) -> SamplingObstacle {
-        let explanation = blocker.explain();
         SamplingObstacle {
-            reason: format!("the scenario {}", explanation.predicate),
+            reason: format!("the scenario {}", blocker.predicate()),
             key: blocker.name().to_owned(),
-            fix: explanation.fix.to_owned(),
         }
     }
 }

@@ -69,7 +69,7 @@ pub use sample::{
     QueueSize, Ranking, RareWrites, Resource, SampledNamespace, SampledPeriod, SamplingPlan,
     TypicalWeights, UnmodeledQueue, WeightMeans, occurrence_probability,
 };
-pub use sampling_blockers::{BlockerDescription, SamplingBlocker, SamplingDimension};
+pub use sampling_blockers::{SamplingBlocker, SamplingDimension};
 pub use sessions::{Token, TokenScope, UserSessions, WhenBehind};
 pub use sites::{LimitedCaches, LimitedTiers, StationTable};
 pub use slices::{SLICES, slice_width};

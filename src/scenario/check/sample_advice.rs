@@ -1,4 +1,4 @@
-//! Explains why a case is expensive to simulate even with sampling allowed, and suggests fixes.
+//! Explains why a case is expensive to simulate even with sampling allowed.
 //!
 //! Some features rule out sampling or force a large sample. For example, if a cache is so small
 //! that each sampled key can represent only 10 keys, a billion-key namespace needs a sample of 100
@@ -43,17 +43,9 @@ struct SizeDiagnosis {
 }
 
 impl SizeDiagnosis {
-    fn cannot_sample(obstacle: SamplingObstacle) -> SizeDiagnosis {
-        SizeDiagnosis {
-            summary: "the traffic cannot be sampled",
-            obstacle,
-        }
-    }
-
     fn add_to(self, error: Diagnostic, document: &Document) -> Diagnostic {
         with_obstacle_span(error, &self.obstacle, document)
             .with_help(format!("{}: {}", self.summary, self.obstacle.reason))
-            .with_help(self.obstacle.fix)
     }
 }
 
@@ -65,9 +57,7 @@ pub(crate) fn cannot_sample_error(
 ) -> Diagnostic {
     let message = format!("this traffic cannot be sampled: {}", obstacle.reason);
     with_obstacle_span(Diagnostic::unlabeled(message, span), obstacle, document)
-        .with_help(&obstacle.fix)
-        .with_help("or simulate all operations: sample = \"off\"")
-        .with_help(SHORTEN_OR_SHARD_HELP)
+        .with_help("remove `sample`, so that edgelag chooses how to simulate it")
 }
 
 /// Returns true if the scenario sets `sample = "off"`. A `ScenarioFile` can't distinguish that from
@@ -76,7 +66,7 @@ pub(crate) fn is_sampling_off(document: &Document) -> bool {
     document.get("sample").is_some_and(Node::is_off)
 }
 
-/// Adds the likely cause and a fix to a "too many operations" error. `case` is the run's largest
+/// Adds the likely cause to a "too many operations" error. `case` is the run's largest
 /// case.
 pub(crate) fn explain_size(error: Diagnostic, case: &Case, document: &Document) -> Diagnostic {
     if case.simulated_operations() <= SAMPLED_ABOVE {
@@ -96,15 +86,6 @@ pub(crate) fn explain_size(error: Diagnostic, case: &Case, document: &Document) 
         Some(diagnosis) => diagnosis.add_to(error, document),
         None => error,
     }
-}
-
-/// Adds the feature that prevents sampling, and its alternative, to an error about a run's cost.
-pub(crate) fn explain_obstacle(
-    error: Diagnostic,
-    obstacle: SamplingObstacle,
-    document: &Document,
-) -> Diagnostic {
-    SizeDiagnosis::cannot_sample(obstacle).add_to(error, document)
 }
 
 /// Returns a warning if the case's trials are still large even though sampling is allowed.
@@ -130,9 +111,9 @@ pub(crate) fn size_warning(
         .map(|key| format!(" (`{key}`)"))
         .unwrap_or_default();
     let message = format!(
-        "each trial simulates {operations:.0e} operations, because {summary}: {}{cause}; {}; otherwise \
+        "each trial simulates {operations:.0e} operations, because {summary}: {}{cause}; \
          {SHORTEN_OR_SHARD_HELP}",
-        obstacle.reason, obstacle.fix
+        obstacle.reason
     );
     Some(Notice::warning(
         message,
@@ -163,7 +144,7 @@ fn diagnose_size(case: &Case) -> Option<SizeDiagnosis> {
     }
 
     if let Some(obstacle) = sampling_obstacle(case) {
-        return Some(SizeDiagnosis::cannot_sample(obstacle));
+        return diagnosis("the traffic cannot be sampled", obstacle);
     }
     if let Some(obstacle) = small_cache_obstacle(case) {
         return diagnosis("a sample needs many keys", obstacle);
@@ -172,7 +153,6 @@ fn diagnose_size(case: &Case) -> Option<SizeDiagnosis> {
         let obstacle = SamplingObstacle {
             reason: "each location and coordinator must learn its hedging quantile".to_owned(),
             key: String::new(),
-            fix: "hedge after a fixed delay, which does not adapt to latency".to_owned(),
         };
         return diagnosis("a sample needs many reads", obstacle);
     }
@@ -188,9 +168,6 @@ fn diagnose_size(case: &Case) -> Option<SizeDiagnosis> {
                  faults and peaks, and for several TTLs"
             .to_owned(),
         key: String::new(),
-        fix: "shorten the warm-up, faults and peaks if they outlast several TTLs; this reduces \
-              their share of the run"
-            .to_owned(),
     };
     diagnosis("the sample cannot be smaller", obstacle)
 }
@@ -208,7 +185,6 @@ fn small_cache_obstacle(case: &Case) -> Option<SamplingObstacle> {
                     namespace.name
                 ),
                 key: "*.capacity".to_owned(),
-                fix: "remove their limit; this increases cache hits and stale reads".to_owned(),
             });
         }
     }

@@ -4,12 +4,11 @@ use edgelag_base::Spanned;
 use edgelag_base::dist::Dist;
 use edgelag_model::case::Case;
 use edgelag_model::workload::ArrivalsSpec;
-use edgelag_plan::eligibility::sampling_obstacle;
 use edgelag_plan::{
     IncidentId, IncidentTimes, PlanError, PlanOptions, RunPlan, Sampling, UnplannedCase,
 };
 
-use crate::check::sample_advice::{cannot_sample_error, explain_obstacle, is_sampling_off};
+use crate::check::sample_advice::{cannot_sample_error, is_sampling_off};
 use crate::spec::OptionalValue;
 use crate::spec::file::ScenarioFile;
 use crate::text::{Diagnostic, Document};
@@ -47,16 +46,8 @@ pub(super) fn plan_run(
             file.sample.as_ref().map_or(traffic, Spanned::span),
             document,
         ),
-        PlanError::OverBudget { needed_effort } => {
-            let error = Diagnostic::unlabeled(OVER_BUDGET, traffic);
-            let help = format!("allow more time with --effort {needed_effort}");
-            match sampling_obstacle(case) {
-                Some(obstacle) => {
-                    explain_obstacle(error, obstacle, document).with_help(format!("or {help}"))
-                }
-                None => error.with_help(help),
-            }
-        }
+        PlanError::OverBudget { needed_effort } => Diagnostic::unlabeled(OVER_BUDGET, traffic)
+            .with_help(format!("allow more time with --effort {needed_effort}")),
     })
 }
 

@@ -91,7 +91,7 @@ fn nearby_learners_do_not_prevent_sampling() {
 }
 
 #[test]
-fn refusal_names_the_fix_that_allows_sampling() {
+fn refusal_names_the_effort_that_it_takes() {
     let scenario = "
         start = 'cold'
         namespace.kv = { system = 'cdn-purge', keys = 2_000_000 }
@@ -100,13 +100,11 @@ fn refusal_names_the_fix_that_allows_sampling() {
 
     let refusal = dir.edgelag("check s.toml").run().exits(2);
     assert!(
-        refusal.stderr().contains(r#"set `purge.by = "key"`"#),
+        refusal.stderr().contains("--effort 8"),
         "{}",
         refusal.stderr()
     );
-    dir.edgelag("check s.toml --set purge.by=key")
-        .run()
-        .exits(0);
+    dir.edgelag("check s.toml --effort 8").run().exits(0);
 }
 
 /// Sydney's requests go to Singapore, and fail until the crash is detected after 1 s. The sample is

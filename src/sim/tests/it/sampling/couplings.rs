@@ -231,13 +231,13 @@ fn load_error(text: &str) -> String {
 }
 
 #[test]
-fn blocker_error_shows_cause_and_fix() {
+fn blocker_error_shows_its_cause() {
     assert_contains_all(
         &load_error(&large_scenario(SAMPLED_HOUR, ETCD, "")),
         &[
             "cannot be sampled: namespace `kv` batches leader confirmations across all keys",
             "------------ caused by this",
-            r#"help: set `reads = "lease"`; reads stay fresh, but save one to two round trips"#,
+            "help: remove `sample`",
         ],
     );
 }
