@@ -42,8 +42,8 @@ pub use results::{CaseRun, ExperimentResults};
 pub use run::run;
 pub use scope::Scope;
 pub use summary::{
-    CaseSummary, FailureMetrics, Overload, RowKey, ServerTimeline, Summary, SummaryRow, TrialRows,
-    summarize, summarize_overall,
+    CaseSummary, FailureMetrics, Overload, RowKey, ServerTimeline, Storm, StormCause, Summary,
+    SummaryRow, TrialRows, summarize, summarize_overall,
 };
 pub use trials::per_trial;
 pub use trials::{

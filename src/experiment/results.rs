@@ -92,7 +92,7 @@ impl ExperimentResults {
         // A queue that grows without bound, or that the trials can't reproduce, invalidates every
         // curve, even though some summary rows remain valid.
         let skipped_time = &case_summary.skipped_time;
-        let curves_are_invalid = trials.unmodeled_queue().is_some()
+        let curves_are_invalid = case_summary.unmodeled_queue.is_some()
             || case_summary.is_invalid(MetricKey::READ_P99)
             || skipped_time.support(MetricKey::READ_P99, None) != Support::Full;
         let empty_trials = curves_are_invalid.then(|| trials.emptied());

@@ -326,7 +326,7 @@ pub fn highest_loads(case: &Case, mean: &OfferedLoads) -> PeakLoads {
 }
 
 /// Estimates each station's peak load as a number of busy servers, including slowdown faults.
-pub(crate) fn peak_loads(case: &Case) -> Vec<f64> {
+pub fn peak_loads(case: &Case) -> Vec<f64> {
     let highest = highest_loads(case, &estimate_loads(case)).stations;
     case.stations
         .iter()
@@ -387,7 +387,7 @@ pub(crate) fn has_predictable_load(case: &Case) -> bool {
 }
 
 /// Returns true if every machine is known to keep up even with every read hedged. A hedge storm
-/// then can't sustain itself (see `Case::hedge_storm`).
+/// then can't sustain itself.
 pub fn has_capacity_for_hedges(case: &Case) -> bool {
     let keeps_up = |case: &Case, down: &[LocationIx]| {
         let loads = estimate_loads(case).stations;

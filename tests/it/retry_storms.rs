@@ -1,4 +1,5 @@
-//! Checks that a system can't pass if a rare queue spike would tip it into a retry storm.
+//! Checks that a system can't pass if a rare queue spike would tip it into a storm of retries or
+//! hedged reads.
 
 use indoc::indoc;
 use serde_json::Value;
@@ -138,4 +139,50 @@ fn each_remedy_passes() {
         assert!(!has_storm(USERS, remedy), "{remedy}");
         assert_eq!(first_threshold(USERS, remedy)["status"], "pass", "{remedy}");
     }
+}
+
+/// At 0.35 ms per request, the replicas are 77% busy, and hedging every read would make that 112%.
+#[test]
+#[ignore = "slow"]
+fn hedges_must_fit_the_spare_capacity() {
+    let text = indoc! {"
+        require = ['read.p99 < 1s']
+        trials = 2
+        duration = '10min'
+        sample = 20_000
+        client.users = { at = 'FRA', reads = '3000/s', writes = '200/s' }
+
+        [namespace.kv]
+        keys = 100_000
+        replicas = { FRA = 3 }
+        replication.quorum = { reads_to = 'random', hedge.quantile = 0.99 }
+        concurrency = 1
+    "};
+
+    let results = run(text, "--set kv.service.exponential.mean=0.25ms");
+    assert_eq!(results["thresholds"][0]["status"], "pass");
+
+    let results = run(text, "--set kv.service.exponential.mean=0.35ms");
+    let summary = results["summary"].to_string();
+    assert!(summary.contains("storm of hedged reads"), "{summary}");
+    assert!(results["thresholds"][0]["value"].is_null());
+
+    // The same load, but only during a random fault.
+    let fault =
+        "fault.slow = { what.site-slow = { at = 'FRA', factor = 2 }, rate = '6/h', for = '2min' }";
+    let results = run(
+        &format!("{fault}\n{text}"),
+        "--set kv.service.exponential.mean=0.175ms",
+    );
+    assert_ne!(results["thresholds"][0]["status"], "pass");
+}
+
+#[test]
+#[ignore = "slow"]
+fn storm_names_its_machines_and_cause() {
+    let summary = run(&format!("{STORE}{USERS}"), "--trials 2")["summary"].to_string();
+    assert!(
+        summary.contains("storm of retries on the servers of `kv` in IAD"),
+        "{summary}"
+    );
 }

@@ -16,7 +16,7 @@ use edgelag_plan::guarantees::rules_out;
 use edgelag_stats::{InterimAnalyses, IntervalEstimate, TrialEstimate, TrialVariation};
 
 use crate::scope::Scope;
-use crate::summary::{CaseSummary, SummaryRow, Support};
+use crate::summary::{CaseSummary, Storm, SummaryRow, Support};
 
 /// A duration is displayed as a lower bound if the true value could exceed it by more than both
 /// this fraction and `MAX_UNOBSERVED_SECONDS`.
@@ -83,10 +83,8 @@ pub enum UntestedReason {
     Samples,
     /// Rare stalls dominate the metric, and the trials served too few requests to observe them.
     Stalls,
-    /// A queue spike too rare for the trials to show could start a retry storm.
-    RetryStorm,
-    /// The same goes for a storm of hedged reads.
-    HedgeStorm,
+    /// A queue spike too rare for the trials to show could start a storm of retries or hedged reads.
+    Storm(Storm),
     /// Incidents span the whole trial, leaving no steady state to measure.
     SteadyState,
     /// The metric depends on a queue that sampling can't reproduce or whose capacity is only

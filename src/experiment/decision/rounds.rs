@@ -5,7 +5,7 @@
 
 use edgelag_base::Duration;
 use edgelag_model::case::{
-    Extension, Method, MetricKey, MetricName, MetricSelector, Settling, Stage, Threshold,
+    Case, Extension, Method, MetricKey, MetricName, MetricSelector, Settling, Stage, Threshold,
     TimeCoverage, Unit,
 };
 use edgelag_plan::Replanner;
@@ -17,7 +17,7 @@ use super::checks::{Check, InconclusiveReason, Status};
 use super::difference::{are_different, may_differ};
 use super::metrics::{CaseMetrics, MetricValue, MissingReason, UntestedReason};
 use super::untested::namespace_index;
-use crate::summary::{CaseSummary, Shortfall, SkippedTime};
+use crate::summary::{CaseSummary, Shortfall, SkippedTime, Storm, StormCause};
 use crate::trials::CaseTrials;
 
 /// The headline metrics in every summary.
@@ -54,6 +54,8 @@ pub struct InterimResult {
     /// The time that the trials lacked, on top of their own extension.
     shortfall: Shortfall,
     skipped_time: SkippedTime,
+    /// Whether values are missing because a sample can't reproduce a queue.
+    lacks_queue: bool,
 }
 
 /// How much of its trial budget a case should be allowed to spend.
@@ -90,6 +92,7 @@ impl InterimResult {
             needs_values: true,
             shortfall: shortfall(&summary, &assessment),
             skipped_time: summary.skipped_time.clone(),
+            lacks_queue: summary.unmodeled_queue.is_some(),
             assessment,
             threshold_need: need,
         }
@@ -132,7 +135,11 @@ impl InterimResult {
             matches!(
                 check.value,
                 Err(MissingReason::Untested(
-                    UntestedReason::MissedWrites | UntestedReason::HedgeStorm
+                    UntestedReason::MissedWrites
+                        | UntestedReason::Storm(Storm {
+                            cause: StormCause::Hedges,
+                            ..
+                        })
                 ))
             )
         });
@@ -169,49 +176,34 @@ impl InterimResult {
         Some(switched.plan.extension)
     }
 
-    /// Fast-forwards a sampled case that more trials won't decide, if that can answer its thresholds.
+    /// Simulates every request of a case that more sampled trials won't answer.
     fn stop_sampling(&self, trials: &CaseTrials, replanner: &Replanner) -> Option<Extension> {
         let case = trials.case;
         let assessment = &self.assessment;
         let is_exhausted = self.threshold_need != TrialNeed::FullBudget
             || assessment.trials >= assessment.rounds.last();
-        let lacks_data = |check: &Check| {
-            matches!(
-                check.inconclusive_reason,
-                Some(
-                    InconclusiveReason::TooFewSamples
-                        | InconclusiveReason::NoValue(MissingReason::Untested(
-                            UntestedReason::Queue
-                        ))
-                )
-            )
+        let mut reasons = assessment
+            .checks
+            .iter()
+            .map(|check| check.inconclusive_reason);
+        let lacks_samples =
+            is_exhausted && reasons.any(|reason| reason == Some(InconclusiveReason::TooFewSamples));
+
+        let is_wanted = match assessment.status() {
+            Status::Inconclusive => self.lacks_queue || lacks_samples,
+            Status::Pass => self.lacks_queue && self.needs_values,
+            Status::Fail => false,
         };
-        if case.plan.sample.is_none()
-            || assessment.status() != Status::Inconclusive
-            || assessment.depends_on_assumed_capacity
-            || !is_exhausted
-            || !assessment.checks.iter().any(lacks_data)
-        {
+        if case.plan.sample.is_none() || assessment.depends_on_assumed_capacity || !is_wanted {
             return None;
         }
 
-        let switched = replanner.switch(
-            case,
-            Method::FastForward(Settling::default()),
-            trials.affordable_trial_count(),
-        )?;
-        let misses_writes = switched
-            .plan
-            .fast_forward
-            .as_ref()?
-            .misses_writes_from
-            .is_some();
-        let selectors = case.thresholds.iter().map(|threshold| &threshold.selector);
-        let mut selectors =
-            selectors.chain(case.objective.iter().map(|objective| &objective.selector));
-        let loses_answer =
-            misses_writes && selectors.any(|selector| selector.metric.depends_on_missed_writes());
-        (!loses_answer).then_some(switched.plan.extension)
+        let switch = |method| replanner.switch(case, method, trials.affordable_trial_count());
+        let shortened = switch(Method::FastForward(Settling::default()));
+        let switched = shortened
+            .filter(|shortened| !lacks_missed_writes(shortened))
+            .or_else(|| self.lacks_queue.then(|| switch(Method::Full))?)?;
+        Some(switched.plan.extension)
     }
 
     /// Lengthens trials that were too short. They get the same part of the budget as more trials would.
@@ -381,6 +373,16 @@ fn focus_on_objective(results: &[InterimResult], needs: &mut [TrialNeed]) {
             }
         }
     }
+}
+
+/// Returns true if a threshold or the objective depends on writes that fast-forwarding skips.
+fn lacks_missed_writes(case: &Case) -> bool {
+    let mut fast_forward = case.plan.fast_forward.iter();
+    let selectors = case.thresholds.iter().map(|threshold| &threshold.selector);
+    let mut selectors = selectors.chain(case.objective.iter().map(|objective| &objective.selector));
+
+    fast_forward.any(|fast_forward| fast_forward.misses_writes_from.is_some())
+        && selectors.any(|selector| selector.metric.depends_on_missed_writes())
 }
 
 /// Returns the time that the trials lacked, including the time to outlast each threshold on a

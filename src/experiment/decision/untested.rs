@@ -9,7 +9,7 @@ use edgelag_model::workload::OpKind;
 
 use super::metrics::{CaseMetrics, MetricValue, UntestedReason};
 use crate::scope::Scope;
-use crate::summary::may_hide_hedge_storm;
+use crate::summary::Storm;
 
 /// Returns the reason the run didn't exercise `threshold` in `value`'s namespace, or `None` if the
 /// threshold was exercised or the value is guaranteed.
@@ -47,12 +47,8 @@ pub(super) fn untested_reason(
     if depends_on_unseen_stall(metric, value, metrics) {
         return Some(UntestedReason::Stalls);
     }
-    if risks_retry_storm(value, metrics) {
-        return Some(if may_hide_hedge_storm(metrics.case()) {
-            UntestedReason::HedgeStorm
-        } else {
-            UntestedReason::RetryStorm
-        });
+    if let Some(storm) = possible_storm(value, metrics) {
+        return Some(UntestedReason::Storm(storm));
     }
 
     let case = metrics.case();
@@ -129,10 +125,10 @@ fn depends_on_unseen_stall(metric: MetricKey, value: &MetricValue, metrics: &Cas
     })
 }
 
-fn risks_retry_storm(value: &MetricValue, metrics: &CaseMetrics) -> bool {
+fn possible_storm(value: &MetricValue, metrics: &CaseMetrics) -> Option<Storm> {
     let namespace = namespace_index(value, metrics);
-    let mut stations = metrics.summary().storm_prone_stations.iter();
-    stations.any(|&station| {
-        namespace.is_none_or(|index| metrics.case().stations[station].serves(index))
+    let mut storms = metrics.summary().storms.iter().copied();
+    storms.find(|storm| {
+        namespace.is_none_or(|index| metrics.case().stations[storm.station].serves(index))
     })
 }

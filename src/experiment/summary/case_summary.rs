@@ -13,10 +13,10 @@ use super::failures::FailureMetrics;
 use super::incidents;
 use super::overload::{Overload, find_overload};
 use super::plateaus::{SkippedTime, Support};
-use super::retry_storm::storm_prone_stations;
 use super::row::SummaryRow;
 use super::servers::{ServerTimeline, server_timelines};
 use super::shortfall::Shortfall;
+use super::storms::{Storm, possible_storms};
 use super::unseen_tails::cover_unseen_tails;
 use crate::incidents::downtime::Outage;
 use crate::incidents::recovery::never;
@@ -49,9 +49,9 @@ pub struct CaseSummary {
     /// The name of a busy station whose capacity is a preset's guess. If set, the case is
     /// inconclusive.
     pub(crate) assumed_servers: Option<String>,
-    /// Stations where a random queue spike could start a retry storm that the trials missed. In the
-    /// namespaces that they serve, no measured value can pass a threshold.
-    pub(crate) storm_prone_stations: Vec<StationIx>,
+    /// The storms that a random queue spike could start, although the trials missed them. In the
+    /// namespaces that their stations serve, no measured value can pass a threshold.
+    pub(crate) storms: Vec<Storm>,
     /// Names of the faults that were active after warm-up in at least one trial.
     pub(crate) observed_faults: FxHashSet<String>,
     /// Stations that served too few requests to reliably exhibit a
@@ -83,7 +83,7 @@ impl CaseSummary {
     pub fn new(trials: &CaseTrials, failure_metrics: &FailureMetrics) -> CaseSummary {
         let layout = RowLayout::new(trials, failure_metrics, RowDetail::Full);
         let mut summary = CaseSummary::build(trials, &layout);
-        if summary.skipped_time.is_steady() {
+        if summary.skipped_time.is_steady() && summary.unmodeled_queue.is_none() {
             summary.server_timelines = server_timelines(trials, &layout);
         }
         summary
@@ -107,6 +107,25 @@ impl CaseSummary {
     }
 
     fn build(trials: &CaseTrials, layout: &RowLayout) -> CaseSummary {
+        let mut summary =
+            CaseSummary::with_queue(trials, layout, trials.unmodeled_queue().cloned());
+
+        // Whether a storm is possible depends on the measured load, and can invalidate other rows.
+        let storms = possible_storms(trials.case, &summary);
+        let mut queues = storms
+            .iter()
+            .filter_map(|storm| storm.unmodeled_queue(trials.case));
+        if let (None, Some(queue)) = (&summary.unmodeled_queue, queues.next()) {
+            summary = CaseSummary::with_queue(trials, layout, Some(queue));
+        }
+        CaseSummary { storms, ..summary }
+    }
+
+    fn with_queue(
+        trials: &CaseTrials,
+        layout: &RowLayout,
+        unmodeled_queue: Option<UnmodeledQueue>,
+    ) -> CaseSummary {
         let phases = &layout.phases;
         let analyze = |subset: &CaseTrials| {
             let mut rows = case_rows(subset, layout);
@@ -120,7 +139,7 @@ impl CaseSummary {
 
         let (mut rows, mut outages) = analyze(trials);
         rows.sort_by_key(|row| row.scope().phase().is_some());
-        match trials.unmodeled_queue() {
+        match &unmodeled_queue {
             Some(queue) => remove_unmodeled(&mut rows, trials.case, queue),
             None => cover_model_error(&mut rows, trials, |subset| analyze(subset).0),
         }
@@ -158,9 +177,9 @@ impl CaseSummary {
                 .push(position);
         }
 
-        let mut summary = CaseSummary {
+        CaseSummary {
             label: trials.case.label.clone(),
-            unmodeled_queue: trials.unmodeled_queue().cloned(),
+            unmodeled_queue,
             skipped_time,
             outages,
             observed_faults: observed_faults(trials),
@@ -169,7 +188,7 @@ impl CaseSummary {
             assumed_servers: busy_assumed_servers(trials.case, &rows, overload.as_ref()),
             overload,
             shortfall,
-            storm_prone_stations: Vec::new(),
+            storms: Vec::new(),
             checked_phases: phases.threshold_phases(),
             normal_phase: phases.has_incidents().then(|| phases.normal()),
             server_timelines: Vec::new(),
@@ -178,9 +197,7 @@ impl CaseSummary {
             rows,
             position_by_key,
             positions_by_metric,
-        };
-        summary.storm_prone_stations = storm_prone_stations(trials.case, &summary);
-        summary
+        }
     }
 
     pub(super) fn add_trials(&mut self, trials: &CaseTrials, failure_metrics: &FailureMetrics) {

@@ -16,7 +16,6 @@ mod flows;
 mod incidents;
 mod overload;
 mod plateaus;
-mod retry_storm;
 mod routing;
 mod row;
 mod sampled_queues;
@@ -25,6 +24,7 @@ mod servers;
 mod sessions;
 mod shortfall;
 mod staleness;
+mod storms;
 mod time_stale;
 mod unseen_tails;
 mod utilization;
@@ -40,10 +40,10 @@ pub use case_summary::{CaseSummary, TrialRows};
 pub use failures::FailureMetrics;
 pub use overload::Overload;
 pub(crate) use plateaus::{SkippedTime, Support};
-pub(crate) use retry_storm::may_hide_hedge_storm;
 pub use row::{RowKey, SummaryRow};
 pub use servers::ServerTimeline;
 pub(crate) use shortfall::Shortfall;
+pub use storms::{Storm, StormCause};
 
 /// A run's estimates, grouped by case.
 #[derive(Clone, Debug, Default)]

@@ -124,16 +124,11 @@ fn add_queue(
     }
 }
 
-/// Builds a load timeline for each concurrency-limited station. Returns no timelines if the case
-/// has an unmodeled queue.
+/// Builds a load timeline for each concurrency-limited station.
 pub(super) fn server_timelines(trials: &CaseTrials, layout: &RowLayout) -> Vec<ServerTimeline> {
     let case = trials.case;
 
     let mut timelines = Vec::new();
-    if trials.unmodeled_queue().is_some() {
-        return timelines;
-    }
-
     for (index, _) in case.limited_stations() {
         timelines.push(ServerTimeline {
             scope: Scope::from_station(case, &case.stations[index]),

@@ -335,6 +335,10 @@ impl ExecutionConstraints {
         } = &case.plan.namespaces[index];
 
         let mut constraints = ExecutionConstraints::for_policy(policy, *has_faults);
+        // The risk of a storm is judged by each phase's load, and a random fault has no phase.
+        if policy.hedge().is_some() && case.has_random_faults() {
+            constraints.mark_non_poisson(Feedback, "hedged reads");
+        }
         constraints |= ExecutionConstraints::for_replica_messages(policy, *has_faults);
         constraints |= ExecutionConstraints::for_conflicts(conflicts);
         if let Some(local) = local {
@@ -386,8 +390,8 @@ impl ExecutionConstraints {
             constraints.add_blocker(SamplingBlocker::MeasuredHedges);
         }
 
-        // Quantile-based hedging normally adds a fixed fraction of requests. `Case::hedge_storm`
-        // checks separately for runaway hedging.
+        // Quantile-based hedging normally adds a fixed fraction of requests. The summary checks
+        // whether it can run away (`experiment/summary/storms.rs`).
         if policy.hedges_by_quantile() {
             constraints.mark_non_poisson(Variation, "hedged reads");
         } else if policy.hedge().is_some() {

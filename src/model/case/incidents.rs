@@ -216,6 +216,11 @@ impl Case {
         !self.timed_incidents().is_empty()
     }
 
+    pub fn has_random_faults(&self) -> bool {
+        let mut schedules = self.faults.iter().map(|fault| &fault.schedule);
+        schedules.any(|schedule| matches!(schedule, FaultSchedule::Random { .. }))
+    }
+
     /// Returns a client filter for each side of a network partition. The side listed in the fault's
     /// config comes first.
     ///

@@ -24,7 +24,6 @@ use periods::{Calendar, Schedule};
 use strata::Allocation;
 
 use crate::eligibility::{may_split_rare_writes, may_thin_reads};
-use crate::load_conditions::has_capacity_for_hedges;
 use crate::sampling::queues::QueueForecast;
 use crate::steady_state::cache_settling_time;
 use crate::tuning::{FEW_WRITES, MIN_SPEEDUP, OPERATIONS_PER_HEDGER, SAMPLED_OPERATIONS};
@@ -271,7 +270,6 @@ impl Planner<'_> {
             .map(|index| cache_settling_time(self.case, index));
         let mut sample = SamplingPlan {
             fills_caches: !has_gaps || self.capacities.fill_within(margin),
-            hedges_fit: has_capacity_for_hedges(self.case),
             items: allocation.strata_at(density),
             namespaces: allocation.into_namespaces(),
             periods: schedule.periods,

@@ -5,7 +5,7 @@ use edgelag_base::Bandwidth;
 use edgelag_model::case::{Case, ClientGroup, Load, QueueModel, QueueRules, Resource};
 use edgelag_model::faults::FaultEffect;
 
-use crate::load_conditions::{has_capacity_for_hedges, peak_loads};
+use crate::load_conditions::peak_loads;
 use crate::offered_load::{OfferedLoads, estimate_loads};
 use crate::tuning::SAMPLED_OPERATIONS;
 
@@ -30,7 +30,6 @@ impl QueueForecast {
         let rules = QueueRules::new(case);
         let loads = estimate_loads(case);
         let peaks = peak_loads(case);
-        let hedges_fit = has_capacity_for_hedges(case);
         let may_lose_caches = case.starts_cold
             || case
                 .faults
@@ -51,22 +50,10 @@ impl QueueForecast {
                     / f64::from(case.stations[station].sharding.machines);
             }
 
-            // Remove the `HEADROOM` factor before checking for hedge storms (overloads caused by
-            // hedged reads). An inflated load could look like a plain overload and hide the storm
-            // risk.
-            let expected_load = Load {
-                busy: load.busy / HEADROOM,
-                peak_busy: load.peak_busy / HEADROOM,
-                ..load
-            };
             match rules.model(resource, load) {
                 QueueModel::Uncontended => QueueForecast::Quiet,
-                QueueModel::Busy
-                    if hedges_fit || case.hedge_storm(resource, expected_load).is_none() =>
-                {
-                    QueueForecast::Busy
-                }
-                QueueModel::Busy | QueueModel::Unmodeled(_) => QueueForecast::Unknown,
+                QueueModel::Busy => QueueForecast::Busy,
+                QueueModel::Unmodeled(_) => QueueForecast::Unknown,
             }
         };
         resources

@@ -4,10 +4,10 @@
 use itertools::Itertools;
 
 use edgelag_experiment::{
-    Check, InconclusiveReason, MissingReason, SearchAttempt, Solution, Solutions, Status,
-    UntestedReason,
+    Check, InconclusiveReason, MissingReason, SearchAttempt, Solution, Solutions, Status, Storm,
+    StormCause, UntestedReason,
 };
-use edgelag_model::case::{MetricKey, Objective};
+use edgelag_model::case::{Case, MetricKey, Objective, Resource};
 use edgelag_scenario::SearchNumber;
 use edgelag_scenario::text::escape;
 
@@ -461,7 +461,7 @@ pub(super) fn obstacle(run: &DecidedRun, case: usize) -> Option<String> {
 
     let queue = candidate.unmodeled_queue()?;
     Some(format!(
-        "a sample can't reproduce {} {}; add --set sample=off",
+        "a sample can't reproduce {} {}; raise --effort, and leave `sample` and `trials` unset",
         escape(&queue.name),
         queue.reason
     ))
@@ -483,7 +483,7 @@ pub(super) fn describe_check(run: &DecidedRun, case: usize, check: &Check) -> St
         Err(missing) => {
             return format!(
                 "{title} unknown ({requirement}): {}",
-                describe_missing(*missing, metric)
+                describe_missing(*missing, metric, run.candidate(case).case())
             );
         }
     };
@@ -539,8 +539,19 @@ pub(super) fn describe_check(run: &DecidedRun, case: usize, check: &Check) -> St
     )
 }
 
-fn describe_missing(missing: MissingReason, metric: MetricKey) -> &'static str {
-    match missing {
+fn describe_storm(storm: Storm, case: &Case) -> String {
+    let (requests, remedies) = match storm.cause {
+        StormCause::Retries => ("retries", "a short `queue`, or a longer `timeout`"),
+        StormCause::Hedges => ("hedged reads", "or hedge later"),
+    };
+    format!(
+        "a random spike can start a storm of {requests} on {}; add capacity, {remedies}",
+        escape(&case.resource_name(Resource::Servers(storm.station)))
+    )
+}
+
+fn describe_missing(missing: MissingReason, metric: MetricKey, case: &Case) -> String {
+    let text = match missing {
         MissingReason::NotSimulated => "the scenario does not simulate it",
         MissingReason::Overloaded => "a queue grows without bound",
         MissingReason::NoPrice => "no price is known",
@@ -556,13 +567,7 @@ fn describe_missing(missing: MissingReason, metric: MetricKey) -> &'static str {
             UntestedReason::Stalls => {
                 "these trials are too few to show the rare, long service times"
             }
-            UntestedReason::RetryStorm => {
-                "a random spike can start a retry storm; add capacity, a short `queue`, or a longer \
-                 `timeout`"
-            }
-            UntestedReason::HedgeStorm => {
-                "a random spike can start a storm of hedged reads; add capacity, or hedge later"
-            }
+            UntestedReason::Storm(storm) => return describe_storm(storm, case),
             UntestedReason::Unsteady => {
                 "the system is still changing where these trials skip ahead; try a higher --effort"
             }
@@ -572,5 +577,6 @@ fn describe_missing(missing: MissingReason, metric: MetricKey) -> &'static str {
             UntestedReason::SteadyState => "incidents take up the whole trial",
             UntestedReason::Queue => "it depends on a queue that the sample can't reproduce",
         },
-    }
+    };
+    text.to_owned()
 }

@@ -216,7 +216,7 @@ impl<'a> Stations<'a> {
         trial: &Trial,
         namespaces: &[Segmented<NamespaceCounters>],
     ) -> Option<UnmodeledQueue> {
-        let plan = trial.sample.as_ref()?.plan;
+        trial.sample.as_ref()?;
         let case = trial.case;
         let load = |resource| match resource {
             Resource::Servers(index) => self.all[index].sampled.as_ref().map(SampledQueue::load),
@@ -236,7 +236,6 @@ impl<'a> Stations<'a> {
             let load = load(resource)?;
             match rules.model(resource, load) {
                 QueueModel::Unmodeled(queue) => Some(queue),
-                QueueModel::Busy if !plan.hedges_fit => case.hedge_storm(resource, load),
                 QueueModel::Busy | QueueModel::Uncontended => None,
             }
         });

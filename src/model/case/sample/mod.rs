@@ -18,7 +18,6 @@
 //! Thompson, A generalization of sampling without replacement from a finite universe, JASA 47,
 //! 1952).
 
-mod hedge_storm;
 mod queues;
 mod rare_writes;
 mod typical_weights;
@@ -68,9 +67,6 @@ pub struct SamplingPlan {
     /// Whether bounded caches fill as much as they would without time sampling. If false, hit
     /// ratios are still valid, but evictions and cache contents are unknown.
     pub fills_caches: bool,
-    /// Whether the replicas are known to keep up even with every read hedged. If false, each trial
-    /// checks its measured load with `Case::hedge_storm`.
-    pub hedges_fit: bool,
     /// Estimated work per trial, in operations.
     pub operations: f64,
     /// The mean sample weights under this plan, indexed by namespace.

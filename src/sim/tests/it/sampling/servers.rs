@@ -230,23 +230,6 @@ fn busy_queues_need_independent_arrivals() {
     }
 }
 
-/// Checks that sampling reports a queue as unmodeled if hedging could overload it. At 0.35 ms per
-/// request, replica utilization is 77%, and hedging every read would push it to 112%.
-#[test]
-#[ignore = "slow"]
-fn hedges_must_fit_spare_capacity() {
-    for (mean, risks_storm) in [("0.25ms", false), ("0.35ms", true)] {
-        let queue = unmodeled_queue(&[
-            "namespace.kv.replicas={ FRA = 3 }",
-            "namespace.kv.replication.quorum={ reads_to = 'random', hedge.quantile = 0.99 }",
-            "site.store.concurrency=1",
-            &format!("site.store.service.read={{ exponential.mean = '{mean}' }}"),
-            &format!("site.store.service.write='{mean}'"),
-        ]);
-        assert_eq!(queue.is_some(), risks_storm, "{mean}: {queue:?}");
-    }
-}
-
 /// Checks that cache and link bursts are detected. They used to make sampled and full runs reach
 /// opposite latency verdicts.
 #[test]

@@ -1,30 +1,31 @@
-//! Detects loads at which a random queue spike can start a retry storm.
+//! Detects loads at which a random queue spike can start a storm of retries or hedged reads.
 //!
 //! Once a machine's queue outlasts the client timeout, every request on it is retried, while the
 //! abandoned attempts still use the server. With three retries, 50% utilization becomes 200%, and
-//! the queue never drains (a metastable failure). The spike may come only once an hour, so short
-//! trials miss it, and sampled trials don't reproduce spikes at all. We therefore estimate the risk
-//! from queueing theory. The estimate errs on the high side, often by a factor of 100.
+//! the queue never drains (a metastable failure). A hedge is a retry that doesn't wait for the timeout.
 //!
-//! A hedge is a retry that doesn't wait for the timeout. Hedges count where a trial is fast-forwarded,
-//! and so simulates too little time to show their storms.
+//! No storm can last if the machines could take all retries and hedges at once. Otherwise, the spike
+//! may come only once an hour, so short trials miss it, and sampled trials don't reproduce spikes at
+//! all. We therefore estimate the risk from queueing theory. The estimate errs on the high side, often
+//! by a factor of 100.
 
 use edgelag_base::dist::PointMass;
+use edgelag_base::math::pow;
 use edgelag_base::{Duration, StationIx};
-use edgelag_model::case::{Case, ClientGroup, MetricKey, Phase, Stage, Stat};
+use edgelag_model::case::{
+    Case, ClientGroup, MetricKey, QueueImpact, Resource, Stage, Stat, UnmodeledQueue,
+};
 use edgelag_model::conflicts::Retries;
+use edgelag_model::faults::{FaultEffect, LinkImpairment};
 use edgelag_model::hedge_delay::HedgeAfter;
 use edgelag_model::station::{ServiceKind, StationSpec, long_wait_probability};
 use edgelag_model::workload::OpKind;
-use edgelag_plan::load_conditions::{has_capacity_for_hedges, worst_slowdown};
+use edgelag_plan::load_conditions::{has_capacity_for_hedges, peak_loads, worst_slowdown};
 use edgelag_plan::offered_load::max_machine_rate;
 
 use super::CaseSummary;
 use super::scope_table::NANOS_PER_SECOND;
 use crate::scope::Scope;
-
-/// The highest storm rate per second that we ignore: one per year.
-const NEGLIGIBLE_STORM_RATE: f64 = 1.0 / (365.0 * 24.0 * 3600.0);
 
 /// The kinds of work that a read can cause.
 const READ_KINDS: [ServiceKind; 3] = [
@@ -33,9 +34,52 @@ const READ_KINDS: [ServiceKind; 3] = [
     ServiceKind::Fill,
 ];
 
-/// Returns the stations that risk a storm at the load that they had in some checked phase.
-pub(super) fn storm_prone_stations(case: &Case, summary: &CaseSummary) -> Vec<StationIx> {
-    let retrying: Vec<&ClientGroup> = case
+/// Machines on which a storm could start without the trials showing it.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Storm {
+    pub station: StationIx,
+    pub cause: StormCause,
+}
+
+/// The extra requests that tip the machines into overload.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum StormCause {
+    Retries,
+    Hedges,
+}
+
+impl StormCause {
+    /// Returns the highest estimate of storms per second that we ignore.
+    ///
+    /// The estimate assumes that the extra requests return to the same machine. Retries do, but most
+    /// hedges go elsewhere. For those, only ask whether a full trial could have had a storm.
+    fn negligible_rate(self, case: &Case) -> f64 {
+        const SECONDS_PER_YEAR: f64 = 365.0 * 24.0 * 3600.0;
+        const STORMS_PER_TRIAL: f64 = 0.01;
+
+        let per_trial = STORMS_PER_TRIAL / case.plan.duration.as_secs_f64();
+        match self {
+            StormCause::Retries => 1.0 / SECONDS_PER_YEAR,
+            StormCause::Hedges => per_trial.max(1.0 / SECONDS_PER_YEAR),
+        }
+    }
+}
+
+impl Storm {
+    /// Returns the queue that a sample can't reproduce because of this storm. Unlike a retry storm,
+    /// which may be a year away, a storm of hedges is one that a full trial could have had.
+    pub(super) fn unmodeled_queue(self, case: &Case) -> Option<UnmodeledQueue> {
+        (self.cause == StormCause::Hedges && case.plan.sample.is_some()).then(|| UnmodeledQueue {
+            name: case.resource_name(Resource::Servers(self.station)),
+            reason: "in a storm of hedged reads".to_owned(),
+            reach: QueueImpact::Traffic,
+        })
+    }
+}
+
+/// Returns the storms that the stations risk at the load that they had in some checked phase.
+pub(super) fn possible_storms(case: &Case, summary: &CaseSummary) -> Vec<Storm> {
+    let repeating: Vec<&ClientGroup> = case
         .client_groups
         .iter()
         .filter(|group| {
@@ -43,26 +87,65 @@ pub(super) fn storm_prone_stations(case: &Case, summary: &CaseSummary) -> Vec<St
         })
         .collect();
 
-    let is_prone = |&index: &StationIx| {
-        let station = &case.stations[index];
-        if !retrying.iter().any(|group| station.serves(group.namespace)) {
-            return false;
+    let mut storms = Vec::new();
+    for (station, servers) in case.limited_stations() {
+        let spec = &case.stations[station];
+        if !repeating.iter().any(|group| spec.serves(group.namespace)) {
+            continue;
         }
 
-        let model = StormModel::new(case, summary, index);
-        let phases = summary.checked_phases.iter();
-        phases
-            .filter_map(|phase| model.storm_rate(phase.as_ref()))
-            .any(|rate| rate > NEGLIGIBLE_STORM_RATE)
-    };
-    let stations = case.limited_stations().map(|(index, _)| index);
-    stations.filter(is_prone).collect()
+        let slowdown = worst_slowdown(&case.faults, spec.at);
+        let mut loads = Vec::new();
+        for phase in &summary.checked_phases {
+            let scope = Scope::from_station(case, spec).with_phase(phase.clone());
+            let is_calm = phase
+                .as_ref()
+                .is_some_and(|phase| phase.stage != Stage::During);
+            loads.extend(
+                summary
+                    .get(&scope, MetricKey::UTILIZATION)
+                    .map(|row| PhaseLoad {
+                        utilization: row.estimate.value,
+                        slowdown: if is_calm { 1.0 } else { slowdown },
+                    }),
+            );
+        }
+        // A random fault has no phase in which to measure the load.
+        if case.has_random_faults() {
+            let utilization = peak_loads(case)[station] / f64::from(servers);
+            loads.push(PhaseLoad {
+                utilization,
+                slowdown,
+            });
+        }
+
+        // The trials do show a station that's overloaded anyway.
+        loads.retain(|load| 0.0 < load.utilization && load.utilization < 1.0);
+        let models: Vec<StormModel> = loads
+            .into_iter()
+            .map(|load| StormModel::new(case, summary, station, load))
+            .collect();
+        for cause in [StormCause::Hedges, StormCause::Retries] {
+            let mut rates = models.iter().filter_map(|model| model.storm_rate(cause));
+            if rates.any(|rate| rate > cause.negligible_rate(case)) {
+                storms.push(Storm { station, cause });
+            }
+        }
+    }
+    storms
 }
 
+#[derive(Clone, Copy)]
+struct PhaseLoad {
+    utilization: f64,
+    /// The factor by which faults slow down service.
+    slowdown: f64,
+}
+
+/// One station at a utilization between 0 and 1, exclusive.
 struct StormModel<'a> {
-    case: &'a Case,
-    summary: &'a CaseSummary,
     station: &'a StationSpec,
+    load: PhaseLoad,
     sources: Vec<LoadSource>,
 }
 
@@ -86,10 +169,16 @@ struct Timeouts {
     timeout: f64,
     /// The mean number of retries per operation if every attempt times out.
     retries: f64,
+    cause: StormCause,
 }
 
 impl<'a> StormModel<'a> {
-    fn new(case: &'a Case, summary: &'a CaseSummary, index: StationIx) -> StormModel<'a> {
+    fn new(
+        case: &'a Case,
+        summary: &CaseSummary,
+        index: StationIx,
+        load: PhaseLoad,
+    ) -> StormModel<'a> {
         let station = &case.stations[index];
         let mean = |kind: ServiceKind| station.mean_service[kind as usize].unwrap_or(0.0);
         let read_service: f64 = READ_KINDS.into_iter().map(mean).sum();
@@ -108,10 +197,10 @@ impl<'a> StormModel<'a> {
                 let mut timeouts =
                     Vec::from_iter(Timeouts::new(case, summary, station, group, kind));
                 if read_seconds > 0.0 {
-                    let hedges = hedges(case, group).into_iter();
-                    timeouts.extend(
-                        hedges.map(|hedge| Timeouts::for_hedge(case, summary, group, hedge)),
-                    );
+                    timeouts.extend(hedges(case, group).into_iter().map(|hedge| {
+                        Timeouts::for_service_quantile(case, station, hedge, load.utilization)
+                            .unwrap_or_else(|| Timeouts::for_hedge(case, summary, group, hedge))
+                    }));
                 }
                 sources.push(LoadSource {
                     read_load: rate * read_seconds,
@@ -122,35 +211,23 @@ impl<'a> StormModel<'a> {
         }
 
         StormModel {
-            case,
-            summary,
             station,
+            load,
             sources,
         }
     }
 
-    /// Estimates how many requests per second wait long enough to start a storm during `phase`,
-    /// where `None` is the whole run.
-    ///
-    /// Returns `None` if retries can't tip the station into overload, or if it's overloaded anyway,
-    /// which the trials do show.
-    fn storm_rate(&self, phase: Option<&Phase>) -> Option<f64> {
-        let scope = Scope::from_station(self.case, self.station).with_phase(phase.cloned());
-        let row = self.summary.get(&scope, MetricKey::UTILIZATION)?;
-        let utilization = row.estimate.value;
-        if utilization <= 0.0 || utilization >= 1.0 {
-            return None;
-        }
-
-        let slowdown = if phase.is_none_or(|phase| phase.stage == Stage::During) {
-            worst_slowdown(&self.case.faults, self.station.at)
-        } else {
-            1.0
-        };
+    /// Estimates how many requests per second wait long enough to start a storm. Returns `None` if
+    /// `cause` can't tip the station into overload.
+    fn storm_rate(&self, cause: StormCause) -> Option<f64> {
+        let PhaseLoad {
+            utilization,
+            slowdown,
+        } = self.load;
         let concurrency = f64::from(self.station.concurrency?);
         let busy = utilization * concurrency;
         let load = busy / slowdown;
-        let tipping = self.tipping_point(load, 1.0 / utilization - 1.0)?;
+        let tipping = self.tipping_point(cause, load, 1.0 / utilization - 1.0)?;
 
         // The first retries arrive one timeout later, and the queue drains in the meantime.
         let wait = tipping.wait + (1.0 - utilization) * tipping.timeout;
@@ -186,9 +263,9 @@ impl<'a> StormModel<'a> {
         [lowest, (writes / load).clamp(lowest, 1.0)]
     }
 
-    /// Returns the timeouts that, as the queue grows, are the first to push the retries' work past
-    /// `headroom` times `load`. Returns `None` if all retries together fit.
-    fn tipping_point(&self, load: f64, headroom: f64) -> Option<Timeouts> {
+    /// Returns the first timeouts of `cause`, as the queue grows, at which the extra work exceeds
+    /// `headroom` times `load`. Returns `None` if it never does.
+    fn tipping_point(&self, cause: StormCause, load: f64, headroom: f64) -> Option<Timeouts> {
         let mut sources: Vec<(Timeouts, f64)> = self
             .sources
             .iter()
@@ -218,7 +295,7 @@ impl<'a> StormModel<'a> {
             extra_work += timeouts.retries * source_load / load;
             // Even if the upper bounds overlap, no request is retried more often than this.
             most_retries = f64::max(most_retries, timeouts.retries);
-            if f64::min(extra_work, most_retries) > headroom {
+            if timeouts.cause == cause && f64::min(extra_work, most_retries) > headroom {
                 return Some(timeouts);
             }
         }
@@ -257,6 +334,42 @@ impl Timeouts {
             wait: (timeout - latency).max(0.0) / visits,
             timeout,
             retries: max_attempts(case, group, machines) - 1.0,
+            cause: StormCause::Retries,
+        })
+    }
+
+    /// Describes a coordinator that hedges at a latency quantile, or returns `None` for other hedges.
+    ///
+    /// The clients' latencies include their way to the coordinator, so use the service times. The
+    /// queue must delay enough of them past the quantile to use up the spare capacity.
+    fn for_service_quantile(
+        case: &Case,
+        station: &StationSpec,
+        hedge: Hedging,
+        utilization: f64,
+    ) -> Option<Timeouts> {
+        let (HedgeAfter::Quantile(level), Some(quorum)) = (hedge.after, hedge.quorum) else {
+            return None;
+        };
+
+        // A read waits for the slowest member of its quorum.
+        let service = station.service.get(ServiceKind::ReplicaRead)?;
+        let read_time = |fraction| service.quantile(pow(fraction, 1.0 / quorum)).as_secs_f64();
+        let delay = read_time(level.as_f64());
+        let affordable = (quorum * (1.0 / utilization - 1.0)).min(level.as_f64());
+
+        // A sample learns the quantile too slowly to show how many reads a slow replica gets hedged.
+        let mut effects = case.faults.iter().map(|fault| &fault.effect);
+        let timeout = if case.plan.sample.is_some() && effects.any(delays_responses) {
+            0.0
+        } else {
+            delay
+        };
+        Some(Timeouts {
+            wait: (timeout - read_time(1.0 - affordable)).max(0.0),
+            timeout,
+            retries: hedge.extra_reads(),
+            cause: StormCause::Hedges,
         })
     }
 
@@ -285,7 +398,8 @@ impl Timeouts {
         Timeouts {
             wait: (delay - latency(Stat::P90)).max(0.0),
             timeout: delay,
-            retries: hedge.extra_reads,
+            retries: hedge.extra_reads(),
+            cause: StormCause::Hedges,
         }
     }
 }
@@ -294,33 +408,40 @@ impl Timeouts {
 #[derive(Clone, Copy)]
 struct Hedging {
     after: HedgeAfter,
-    /// The fraction by which a hedge raises the read's work.
-    extra_reads: f64,
+    /// The number of replicas that a coordinator waits for, or `None` if the client hedges.
+    quorum: Option<f64>,
 }
 
-/// Returns true if hedges could start a storm that the trials of `case` are too short to show.
-pub(crate) fn may_hide_hedge_storm(case: &Case) -> bool {
-    case.client_groups
-        .iter()
-        .any(|group| !hedges(case, group).is_empty())
+impl Hedging {
+    /// Returns the fraction by which a hedge raises the read's work.
+    fn extra_reads(self) -> f64 {
+        1.0 / self.quorum.unwrap_or(1.0)
+    }
+}
+
+fn delays_responses(effect: &FaultEffect) -> bool {
+    match effect {
+        FaultEffect::Link { impairment, .. } => !matches!(impairment, LinkImpairment::Down),
+        other => matches!(other, FaultEffect::Slow { .. }),
+    }
 }
 
 /// Returns the hedges by the clients in `group` and by their coordinators, unless trials show their
 /// storms or the machines are known to have room for them.
 fn hedges(case: &Case, group: &ClientGroup) -> Vec<Hedging> {
-    if case.plan.fast_forward.is_none() {
+    if case.plan.fast_forward.is_none() && case.plan.sample.is_none() {
         return Vec::new();
     }
 
     let policy = &case.namespaces[group.namespace].policy;
     let by_client = group.hedge.map(|hedge| Hedging {
         after: hedge.after,
-        extra_reads: 1.0,
+        quorum: None,
     });
     let has_room = policy.hedges_by_quantile() && has_capacity_for_hedges(case);
     let by_coordinator = policy.hedge().filter(|_| !has_room).map(|after| Hedging {
         after,
-        extra_reads: 1.0 / f64::from(policy.read_quorum().unwrap_or(1)),
+        quorum: Some(f64::from(policy.read_quorum().unwrap_or(1))),
     });
     by_client.into_iter().chain(by_coordinator).collect()
 }
