@@ -81,11 +81,11 @@ pub(super) struct Backlog {
 }
 
 impl Backlog {
-    pub(super) fn new(bias: QueueBias, is_steady: bool) -> Backlog {
+    pub(super) fn new(bias: QueueBias, is_steady: bool, cluster_size: f64) -> Backlog {
         Backlog {
             bias,
             is_steady,
-            estimator: LoadEstimator::default(),
+            estimator: LoadEstimator::new(cluster_size),
             utilization: Utilization::default(),
             scale: 1.0,
             seconds: 0.0,
@@ -214,7 +214,7 @@ mod tests {
         };
         let spacing = 1.0 / f64::from(requests);
 
-        let mut backlog = Backlog::new(QueueBias::Pessimistic, false);
+        let mut backlog = Backlog::new(QueueBias::Pessimistic, false, 1.0);
         for load in loads {
             backlog.estimator.restart();
             for _ in 0..requests {

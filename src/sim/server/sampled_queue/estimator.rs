@@ -25,7 +25,7 @@ pub(super) struct Totals {
     /// The interval length in seconds, scaled by the known traffic multiplier.
     exposure: f64,
     work: f64,
-    /// The sum of squared per-request work, which estimates the variance of `work`.
+    /// The sum of squared per-request work times the cluster size, which estimates the variance of `work`.
     sum_squares: f64,
 }
 
@@ -88,8 +88,9 @@ impl AddAssign for Totals {
     }
 }
 
-#[derive(Default)]
 pub(super) struct LoadEstimator {
+    /// How many requests arrive together, at least 1. That multiplies the variance of their work.
+    cluster_size: f64,
     /// Oldest first.
     buckets: Vec<Totals>,
     open_bucket: Totals,
@@ -101,6 +102,17 @@ pub(super) struct LoadEstimator {
 }
 
 impl LoadEstimator {
+    pub(super) fn new(cluster_size: f64) -> LoadEstimator {
+        LoadEstimator {
+            cluster_size,
+            buckets: Vec::new(),
+            open_bucket: Totals::default(),
+            window: Totals::default(),
+            history: Totals::default(),
+            lifetime: Totals::default(),
+        }
+    }
+
     /// Records a request. `exposure` is the time since the previous one in seconds, scaled by the
     /// traffic multiplier.
     pub(super) fn record(&mut self, exposure: f64, work: f64) {
@@ -108,7 +120,7 @@ impl LoadEstimator {
             requests: u64::from(work > 0.0),
             exposure,
             work,
-            sum_squares: work * work,
+            sum_squares: self.cluster_size * work * work,
         };
         self.open_bucket += request;
         self.window += request;
@@ -152,7 +164,7 @@ impl LoadEstimator {
         *self = LoadEstimator {
             history: self.smoothed().weighted(DECAY),
             lifetime: self.lifetime,
-            ..LoadEstimator::default()
+            ..LoadEstimator::new(self.cluster_size)
         };
     }
 
@@ -197,7 +209,7 @@ mod tests {
     #[test]
     fn window_starts_at_last_change_point() {
         let mut rng = RngStream::for_trial(1, 0).rng();
-        let mut estimator = LoadEstimator::default();
+        let mut estimator = LoadEstimator::new(1.0);
         for (rate, requests) in [(0.5, 100_000), (0.9, 500), (0.2, 50_000), (0.22, 50_000)] {
             for _ in 0..requests {
                 estimator.record(standard_exponential(&mut rng) / rate, 1.0);

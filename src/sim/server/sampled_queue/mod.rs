@@ -21,10 +21,11 @@ use std::ops::Range;
 
 use rand::RngExt;
 
-use edgelag_base::{Duration, Rng, RngStream, Time};
-use edgelag_model::case::{Load, QueueBias, QueueRules, QueueSize, Resource};
+use edgelag_base::{Duration, NamespaceIx, Rng, RngStream, Time};
+use edgelag_model::case::{Case, Load, QueueBias, QueueRules, QueueSize, Resource};
 use edgelag_model::faults::FaultEffect;
 use edgelag_model::station::{Balance, StationOwner, ample_servers};
+use edgelag_model::workload::OpKind;
 
 use crate::server::sampled_queue::backlog::{Backlog, Conditions};
 use crate::server::sampled_queue::quorum_waits::RandomWait;
@@ -88,7 +89,7 @@ impl<'a> SampledQueue<'a> {
             trial,
             resource,
             size,
-            groups: MachineGroup::partition(trial, size),
+            groups: MachineGroup::partition(trial, size, cluster_size(trial.case, resource)),
             mix: ServiceMix::default(),
             slowdowns: Slowdowns::new(trial, resource),
             max_burst: match QueueBias::for_trial(trial.number) {
@@ -328,7 +329,7 @@ impl<'a> SampledQueue<'a> {
 impl MachineGroup {
     /// Groups the machines by load. `Balance::Ranked` yields groups of 1, 1, 2, 4, … machines, and
     /// any other balance yields a single group.
-    fn partition(trial: &Trial, size: QueueSize) -> Vec<MachineGroup> {
+    fn partition(trial: &Trial, size: QueueSize, cluster_size: f64) -> Vec<MachineGroup> {
         const MAX_SHADOWS: u32 = 64;
 
         let case = trial.case;
@@ -345,7 +346,7 @@ impl MachineGroup {
             let shadow = ShadowQueue::new(size.concurrency as u32, size.slots);
             groups.push(MachineGroup {
                 machines: start..end,
-                backlog: Backlog::new(QueueBias::for_trial(trial.number), is_steady),
+                backlog: Backlog::new(QueueBias::for_trial(trial.number), is_steady, cluster_size),
                 shadows: vec![shadow; (shadow_budget as u32).clamp(1, MAX_SHADOWS) as usize],
             });
             start = end;
@@ -387,6 +388,37 @@ impl Slowdowns {
             .map(|(_, factor)| factor)
             .product()
     }
+}
+
+/// Returns how many requests to `resource` come from the same arrival as a random one, at least 1.
+///
+/// An update's get and put, and a flow's steps, are sampled together. Counting them as independent
+/// would mistake the extra noise for an overload.
+fn cluster_size(case: &Case, resource: Resource) -> f64 {
+    let serves = |namespace: NamespaceIx| match resource {
+        Resource::Servers(station) => case.stations[station].serves(namespace),
+        Resource::Link(_) | Resource::Quota(..) => true,
+    };
+    let requests_in = |kind| if kind == OpKind::Update { 2.0 } else { 1.0 };
+
+    let (mut total_rate, mut weighted_size) = (0.0, 0.0);
+    for group in case
+        .client_groups
+        .iter()
+        .filter(|group| serves(group.namespace))
+    {
+        let flow_size: Option<f64> = group.step.map(|step| {
+            let steps = case.flows[step.flow].steps.iter();
+            let served = steps.filter(|step| serves(step.namespace));
+            served.map(|step| requests_in(step.kind)).sum()
+        });
+        for kind in OpKind::ALL {
+            let rate = group.operations_per_second() * group.mix.fraction(kind) * requests_in(kind);
+            total_rate += rate;
+            weighted_size += rate * flow_size.unwrap_or(requests_in(kind));
+        }
+    }
+    f64::max(weighted_size / total_rate, 1.0)
 }
 
 fn from_seconds(seconds: f64) -> Duration {
