@@ -40,6 +40,34 @@ fn sampled_queue_admits_updates() {
     assert_verdict(text, "", "pass", 0.0042..=0.0052);
 }
 
+/// Each machine is about M/M/4 at 90%, with a p99 of 12 ms. A sample sees all steps of a flow or none,
+/// so its load is noisier than its request count suggests.
+#[test]
+#[ignore = "slow"]
+fn sampled_queue_admits_flows_near_capacity() {
+    let text = indoc! {r#"
+        require = ["read.p99 < 25ms"]
+        duration = "5min"
+        trials = 4
+        sample = 300_000
+
+        [namespace.db]
+        keys = 5_000_000
+        replicas = ["IAD"]
+        machines = 4
+        concurrency = 4
+        service.exponential.mean = "1ms"
+    "#};
+    for traffic in [
+        r#"arrivals.poisson = "7200/s", steps = [{ write = "db" }, { read = "db" }]"#,
+        r#"arrivals.poisson = "3600/s", steps = [{ update = "db" }, { read = "db" }, { read = "db" }]"#,
+        r#"reads = "1400/s", updates = "6500/s""#,
+    ] {
+        let client = format!("client.app = {{ at = 'IAD', {traffic} }}");
+        assert_verdict(&format!("{client}\n{text}"), "", "pass", 0.0105..=0.015);
+    }
+}
+
 /// A read takes 10 ms until its hedge, a round trip between zones, and the tail of a 1 ms service time.
 const HEDGED_SLOW_REPLICA: &str = indoc! {r#"
     require = ["read.p99 < 30ms"]
@@ -150,4 +178,28 @@ fn overload_behind_a_cache_fails_before_memory_runs_out() {
         "{}",
         output.stdout()
     );
+}
+
+/// At 20:00 in us-east-1, 32,000 reads/s × 2 ms and 4,240 writes/s × 3 ms keep 76.7 of 123 workers
+/// busy. Each region has its own busiest hour.
+#[test]
+#[ignore = "slow"]
+fn sample_of_a_day_measures_each_busiest_hour() {
+    let text = indoc! {r#"
+        require = ["utilization < 65%"]
+
+        [namespace.db]
+        system = "postgres-async"
+        keys = 20_000_000
+        replicas = ["us-east-1", "us-west-2", "eu-west-1"]
+        concurrency = 123
+        service = { read.exponential.mean = "2ms", write.exponential.mean = "3ms" }
+
+        [client.app]
+        at = ["us-east-1", "us-west-2", "eu-west-1"]
+        reads = "60000/s"
+        writes = "3000/s"
+        day.sine = { peak = "20h", night = 0.25 }
+    "#};
+    assert_verdict(text, "", "pass", 0.6..=0.645);
 }

@@ -164,10 +164,10 @@ impl Planner<'_> {
 
         let mut window = self.calendar.longest_window();
         if self.has_busy_queues && (self.case.has_incidents() || self.case.has_daily_curve()) {
-            window = window.min(
-                self.calendar
-                    .window_for_dense_sample(self.time_for(self.operations)),
-            );
+            let dense = self
+                .calendar
+                .window_for_dense_sample(self.time_for(self.operations));
+            window = window.min(self.outweigh_gaps(dense));
         }
         loop {
             let schedule = self.calendar.schedule(window);
@@ -175,6 +175,22 @@ impl Planner<'_> {
                 return schedule;
             }
             window = shrink_window(window).max(shortest);
+        }
+    }
+
+    /// Lengthens `window` until at most half of the work is for the writes between windows. Each
+    /// sampled key needs those, so short windows with many keys would measure almost nothing.
+    fn outweigh_gaps(&self, mut window: Duration) -> Duration {
+        loop {
+            let mut schedule = self.calendar.schedule(window);
+            let allocation = self.allocation(&schedule);
+            let density = allocation.density_for(self.operations);
+
+            schedule.gaps.clear();
+            if 2.0 * self.allocation(&schedule).work_at(density) >= allocation.work_at(density) {
+                return window;
+            }
+            window = window * 2;
         }
     }
 
