@@ -1036,19 +1036,20 @@ mod tests {
     /// A threshold whose estimate is uncertain by 10% can't place the boundary within 2%.
     #[test]
     fn stops_once_the_bracket_is_within_the_noise() {
-        for start in [3.0, 10.0, 25.0, 40.0] {
+        for start in [3.0, 10.0, 25.0, 40.0, 100.0, 600.0, 86_400.0] {
             let tried = search_by(false, &unitless_scale(), start, |value| {
                 let usage = (value / 100.0).sqrt().sqrt();
                 let mut tested = tested_value([usage, 0.0]);
                 tested.noise = Some(0.9 * usage..=1.1 * usage);
                 if tested.noise.as_ref()?.contains(&1.0) {
                     tested.status = Status::Inconclusive;
+                    tested.unmet = vec![Some(0.to_string())];
                     tested.is_exhausted = true;
                 }
                 Some(tested)
             });
 
-            let best = tried.best().unwrap();
+            let best = tried.best().unwrap_or_else(|| panic!("{tried:#?}"));
             let [passing, next] = [best, best + 1].map(|at| tried.attempts[at].value.number);
             assert!(next < 1.7 * passing, "{tried:#?}");
             assert!(next > 1.2 * passing, "{tried:#?}");

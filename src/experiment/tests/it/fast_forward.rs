@@ -206,9 +206,15 @@ fn compare(text: &str) -> (u64, Vec<String>) {
 fn assert_agreement(count: u64) {
     /// On average, a scenario has to show at least this many values, or agreeing means nothing.
     const MIN_SHOWN: u64 = 4;
+    /// A few scenarios can fall short of that by chance, so draw up to this many more.
+    const SPARE_SCENARIOS: u64 = 8;
 
     let (mut all_shown, mut failures) = (0, Vec::new());
-    for seed in seeds(count) {
+    for (compared, seed) in (0..).zip(seeds(count + SPARE_SCENARIOS)) {
+        if compared >= count && all_shown >= MIN_SHOWN * compared {
+            break;
+        }
+
         let text = draw_scenario(seed);
         let (shown, differences) = compare(&text);
         all_shown += shown;
