@@ -30,6 +30,7 @@ COMMANDS = [
     "run scenarios/user-preferences.toml --on workers-kv,dynamodb-mrec,etcd",
     "run scenarios/policies-side-by-side.toml",
     "run scenarios/partition.toml",
+    "run scenarios/capacity-plan.toml",
     "run scenarios/bench/global-kv.toml",
     # One preset per architecture: caching, quorum, primary-backup, and consensus.
     "run tools/cards/workloads/workers-kv.toml",

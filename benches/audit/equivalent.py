@@ -48,6 +48,7 @@ class Run:
     # The rows of summary.csv for all locations together, keyed by name.
     rows: dict
     duration: float
+    is_shortened: bool
 
 
 def run(edgelag, settings, seed):
@@ -66,7 +67,8 @@ def run(edgelag, settings, seed):
         if row["location"] == "*" and is_invariant(row):
             parts = (row[key] for key in ("case", "namespace", "op", "metric", "stat", "phase"))
             rows[" ".join(part for part in parts if part not in ("", "*"))] = row
-    return Run(rows, manifest["cases"][0]["duration_s"])
+    case = manifest["cases"][0]
+    return Run(rows, case["duration_s"], "sample" in case)
 
 
 def is_invariant(row):
@@ -173,13 +175,25 @@ class Reorder(Change):
         return dict(reversed(settings.items()))
 
 
+class SkipLess(Change):
+    """Compares fast-forwarded trials, which take a long incident, with full ones."""
+
+    OPERATIONS = 6e6
+
+    def after(self, settings, run):
+        if not run.is_shortened:
+            raise RunError("not fast-forwarded")
+        return settings | {"sample": "off", "duration": seconds(run.duration), "trials": 2}
+
+
 CHANGES = [SwapEnds(), Shift(), LengthenFault(), AddCalm(), SampleLess(), Reorder()]
 
 
 def draw(seed, number):
     """Returns a cheap scenario with one incident, and the change to make to it."""
     rng = random.Random(f"equivalent {seed} {number}")
-    change = CHANGES[number % len(CHANGES)]
+    # A full run of a long incident costs as much as a dozen other checks.
+    change = SkipLess() if number % 25 == 24 else CHANGES[number % len(CHANGES)]
 
     draft = Draft(rng, rng.choice([2_000, 10_000]), [60], write_ratios=(0.001, 0.02, 0.2))
     del draft.settings["duration"]
@@ -191,7 +205,9 @@ def draw(seed, number):
         draft.add({"at": "GRU", "reads": "2/h"}, "client.branch.")
 
     length = seconds(rng.choice([5, 20, 90]))
-    if isinstance(change, SwapEnds):
+    if isinstance(change, SkipLess):
+        long_incident(draft, seconds(change.OPERATIONS / (draft.reads + draft.writes)))
+    elif isinstance(change, SwapEnds):
         draft.add({"what": link_fault(draft), "for": length}, "fault.trouble.")
     elif isinstance(change, Shift | AddCalm) and draft.maybe(0.2):
         draft.add({"what": any_fault(draft), "start": "60s"}, "fault.trouble.")
@@ -203,6 +219,19 @@ def draw(seed, number):
     else:
         draft.add({"factor": 3, "for": length}, "peak.sale.")
     return draft.settings, change
+
+
+def long_incident(draft, length):
+    # Keys can't be sampled with a multi-get.
+    steps = [{"read": "kv", "keys": 3}]
+    draft.add({"at": draft.cities[0], "arrivals.poisson": "2/s", "steps": steps}, "client.batch.")
+
+    at = {"at": draft.pick(draft.replicas)}
+    if draft.maybe(0.5):
+        what = draft.pick([{"replica-down": at}, {"site-slow": at | {"added": "300ms"}}])
+        draft.add({"what": what, "for": length}, "fault.trouble.")
+    else:
+        draft.add({"factor": 1.3, "for": length}, "peak.sale.")
 
 
 def link_fault(draft):

@@ -18,6 +18,7 @@ import json
 import math
 import os
 import random
+import resource
 import statistics
 import sys
 from concurrent.futures import ThreadPoolExecutor
@@ -224,6 +225,10 @@ def main():
     seconds = [result.cpu_seconds for result in results]
     print(", ".join(f"{count} {outcome}" for count, outcome in zip(counts, OUTCOMES, strict=True)))
     print(f"median CPU {statistics.median(seconds):.1f} s, max CPU {max(seconds):.1f} s")
+    unit = 1 if sys.platform == "darwin" else 1024
+    print(
+        f"max memory {resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss * unit / 1e6:.0f} MB"
+    )
     if any(result.outcome == "wrong" for result in results):
         sys.exit("Not reached: no wrong verdict")
 
