@@ -178,7 +178,11 @@ class Reorder(Change):
 class SkipLess(Change):
     """Compares fast-forwarded trials, which take a long incident, with full ones."""
 
-    OPERATIONS = 6e6
+    OPERATIONS = 4e6
+
+    def before(self, settings):
+        # A fixed number of trials keeps edgelag from switching to full ones.
+        return settings | {"trials": 4}
 
     def after(self, settings, run):
         if not run.is_shortened:
