@@ -154,7 +154,7 @@ fn initial_values(case: &Case, index: NamespaceIx) -> Option<InitialValues> {
         .map(ClientGroup::writes_per_second)
         .sum();
 
-    // Deletes alone have no steady state but an empty store, which nobody asks about.
+    // Deletes alone leave an empty store, in which no read could be stale.
     let stores_values = case
         .writers(index)
         .any(|group| permanent_writes_per_second(group) > 0.0);
@@ -203,10 +203,23 @@ fn last_writers(case: &Case, index: NamespaceIx) -> impl Iterator<Item = &Client
 
 /// Returns how long it takes until the right keys of a namespace exist.
 ///
-/// Trials start with the same chance for every key. That's exact, and the result is zero, unless some
-/// keys are more likely than others to lose their value rather than get one.
+/// A steady start gives every key the same chance. That's exact, and the result is zero, unless some
+/// keys are more likely than others to lose their value rather than get one. No lead can correct any
+/// other start that deletes undo, unless the scenario asks about that beginning with a `duration`.
 pub fn existence_settling_time(case: &Case, index: NamespaceIx) -> Duration {
     let index = case.ultimate_source(index);
+    if case.starts_cold || !can_start_early(case, index) {
+        return Duration::ZERO;
+    }
+    if initial_values(case, index).is_none() {
+        let is_undone = case.plan.is_auto_sized && case.writers(index).any(deletes);
+        return if is_undone {
+            Duration::MAX
+        } else {
+            Duration::ZERO
+        };
+    }
+
     let stores_values = |group: &&ClientGroup| permanent_writes_per_second(group) > 0.0;
     let removes_values = |group: &&ClientGroup| group.expires.is_some() || deletes(group);
 
@@ -216,7 +229,7 @@ pub fn existence_settling_time(case: &Case, index: NamespaceIx) -> Duration {
             let mut removers = last_writers(case, index).filter(removes_values);
             removers.any(|removers| !removers.writes_same_keys_as(writers))
         });
-    if is_uneven && initial_values(case, index).is_some() {
+    if is_uneven {
         time_to_rewrite(case, index)
     } else {
         Duration::ZERO

@@ -265,6 +265,39 @@ fn deletes_start_in_steady_state() {
     }
 }
 
+/// Deletes take days to remove these keys. Their not-found results aren't cached, so in the long run
+/// the hit ratio is at most 46%, the origin serves half of the reads, and storage costs less.
+#[test]
+fn start_that_deletes_will_undo_decides_nothing_that_depends_on_it() {
+    let text = "require = ['hit_ratio > 70%', 'not_found < 10%', 'utilization < 30%', 'cost > $15']\n\
+                [namespace.kv]\n\
+                keys = { count = 200, size = '100MB' }\n\
+                replicas = ['IAD']\n\
+                concurrency = 1\n\
+                service = '4ms'\n\
+                cache.edge = { ttl = '10s', negative = false }\n\
+                price.storage.each_gb = 1\n\
+                [client]\n\
+                users = { at = 'FRA', reads = '200/s', deletes = '1/h' }";
+    let statuses = |options: &str| {
+        let results = run(text, options);
+        let thresholds = results["thresholds"].as_array().unwrap().iter();
+        let statuses = thresholds.map(|threshold| threshold["status"].as_str().unwrap().to_owned());
+        statuses.collect::<Vec<_>>()
+    };
+
+    for start in [
+        "",
+        "--set client.users.writes=1/h --set kv.keys.existing=100%",
+        "--set client.users.writes=1/h --set kv.keys.existing=99%",
+    ] {
+        assert_eq!(statuses(start), ["inconclusive"; 4], "{start}");
+    }
+
+    // With a duration, the scenario asks about its beginning.
+    assert_eq!(statuses("--set duration=60s"), ["pass"; 4]);
+}
+
 /// The hot tenth of the keys gets 0.09 writes/s each and the rest 0.0011, against 0.01 deletes/s. So
 /// 10% of the hot keys and 90% of the others are missing, where the total rates suggest half.
 #[test]

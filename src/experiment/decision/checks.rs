@@ -16,7 +16,8 @@ use serde::Serialize;
 use edgelag_model::case::{Operator, Threshold};
 
 use super::metrics::{CaseMetrics, MetricPart, MetricValue, MissingReason, UntestedReason};
-use super::untested::untested_reason;
+use super::untested::{namespace_index, untested_reason};
+use crate::summary::depends_on_unsettled_keys;
 
 edgelag_base::named! {
     /// The verdict on a threshold, ordered from best to worst.
@@ -104,6 +105,17 @@ impl Check {
             && let Some(reason) = untested_reason(threshold, measurement, metrics)
         {
             value = Err(MissingReason::Untested(reason));
+        }
+
+        if let Ok(measurement) = &value
+            && decide(threshold, measurement) == Err(InconclusiveReason::TooFewSamples)
+            && depends_on_unsettled_keys(
+                metrics.case(),
+                namespace_index(measurement, metrics),
+                threshold.selector.metric.name,
+            )
+        {
+            value = Err(MissingReason::Untested(UntestedReason::ExistingKeys));
         }
 
         if metrics.summary().assumed_servers.is_some() {

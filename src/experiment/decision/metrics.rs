@@ -94,6 +94,8 @@ pub enum UntestedReason {
     Unsteady,
     /// The metric depends on all the writes that a replica misses, and most were skipped.
     MissedWrites,
+    /// The metric depends on which keys exist, and that changes for longer than the trials can run.
+    ExistingKeys,
 }
 
 impl MissingReason {

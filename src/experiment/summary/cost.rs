@@ -14,12 +14,16 @@ use edgelag_stats::{TrialEstimate, UNSEEN_EVENTS, estimate_ratio};
 
 use super::row::SummaryRow;
 use super::scope_table::ScopeTable;
+use super::shortfall::has_unsettled_keys;
 use crate::incidents::phases::Phases;
 use crate::scope::Scope;
 use crate::trials::{CaseTrials, EffectiveSample, per_trial};
 
 /// Locations at most this far apart are treated as zones in the same region.
 const REGION_KM: f64 = 100.0;
+
+/// The items that depend on which keys have a value.
+const VALUE_ITEMS: [CostItem; 3] = [CostItem::Storage, CostItem::Egress, CostItem::OriginBytes];
 
 /// Monthly cost per line item in US dollars, extrapolated from one trial.
 type Bill = BTreeMap<CostItem, f64>;
@@ -76,7 +80,15 @@ pub(super) fn rows(whole_run: &CaseTrials, phases: &Phases) -> Vec<SummaryRow> {
             EffectiveSample::from_trial_count(bills.len()),
         );
         add_bills(&mut table, &bills, &unseen);
-        table.into_rows()
+        let mut rows = table.into_rows();
+
+        let mut indices = namespaces
+            .iter()
+            .map(|&index| NamespaceIx::from_position(index));
+        if indices.any(|index| has_unsettled_keys(case, index)) {
+            cover_empty_store(&mut rows);
+        }
+        rows
     };
 
     let mut rows = Vec::new();
@@ -159,6 +171,21 @@ fn add_bills(table: &mut ScopeTable, bills: &[Bill], unseen: &Bill) {
     }
 }
 
+/// Extends a bill's intervals down to what it would be if no key had a value.
+fn cover_empty_store(rows: &mut [SummaryRow]) {
+    let is_for_values =
+        |row: &SummaryRow| matches!(row.op(), OpLabel::Cost(item) if VALUE_ITEMS.contains(&item));
+    let items = rows.iter().filter(|row| is_for_values(row));
+    let savings: f64 = items.map(|row| row.estimate.value).sum();
+
+    for row in rows {
+        if is_for_values(row) || row.op() == MetricKey::MONTHLY_COST.op {
+            let lowest = (row.estimate.value - savings).max(0.0);
+            row.update_estimate(|estimate| estimate.covering(lowest));
+        }
+    }
+}
+
 /// Averages `costs` across trials. Identical costs are special-cased so that a fixed price picks up
 /// no floating-point error.
 fn mean_cost(costs: &[f64], unseen: f64) -> Option<TrialEstimate> {
@@ -190,7 +217,8 @@ fn monthly_bill(case: &Case, index: usize, counters: &NamespaceCounters, seconds
 }
 
 /// Bounds the monthly cost that `trials` can all have missed in a total of `seconds`: the items that
-/// clients use too rarely to have been seen, and the clients whose timer is slower than a trial.
+/// clients use too rarely to have been seen, the clients whose timer is slower than a trial, and the
+/// values of keys that may yet come to exist.
 fn unseen_bill(trials: &CaseTrials, index: usize, seconds: f64) -> Bill {
     let case = trials.case;
     let namespace = &case.namespaces[index];
@@ -201,11 +229,20 @@ fn unseen_bill(trials: &CaseTrials, index: usize, seconds: f64) -> Bill {
 
     let seen = |item| -> f64 {
         let quantity = |&counters| billed_quantity(item, case, namespace, counters) as f64;
-        trial_counters.iter().map(quantity).sum::<f64>() * (MONTH / seconds)
+        match item {
+            CostItem::Storage => quantity(first),
+            _ => trial_counters.iter().map(quantity).sum::<f64>() * (MONTH / seconds),
+        }
     };
     let index = NamespaceIx::from_position(index);
     let trial_seconds = seconds / trial_counters.len() as f64;
     let unseen = |item| {
+        let is_unsettled = VALUE_ITEMS.contains(&item) && has_unsettled_keys(case, index);
+        if is_unsettled && item == CostItem::Storage {
+            let all_values = namespace.catalog.count() as f64 * namespace.catalog.mean_size();
+            return (all_values - seen(item)).max(0.0);
+        }
+
         let (kinds, usage) = billed_operations(item, case, namespace);
         let (mut rare, mut periodic) = (0.0, 0.0);
         for stream in case.clients(index).flat_map(|clients| &clients.streams) {
@@ -214,7 +251,7 @@ fn unseen_bill(trials: &CaseTrials, index: usize, seconds: f64) -> Bill {
                 .iter()
                 .filter(|&&kind| stream.mix.fraction(kind) > 0.0)
             {
-                if period.as_secs_f64() > trial_seconds {
+                if is_unsettled || period.as_secs_f64() > trial_seconds {
                     periodic += stream.per_second * stream.mix.fraction(kind);
                 } else if stream.per_second > 0.0 && seen(item) == 0.0 {
                     let weight = case.typical_weights(index).weight_for(OpLabel::Op(kind));

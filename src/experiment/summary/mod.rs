@@ -42,7 +42,7 @@ pub use overload::Overload;
 pub(crate) use plateaus::{SkippedTime, Support};
 pub use row::{RowKey, SummaryRow};
 pub use servers::ServerTimeline;
-pub(crate) use shortfall::Shortfall;
+pub(crate) use shortfall::{Shortfall, depends_on_unsettled_keys};
 pub use storms::{Storm, StormCause};
 
 /// A run's estimates, grouped by case.

@@ -14,7 +14,7 @@ use std::ops::Range;
 use rustc_hash::FxHashMap;
 
 use edgelag_base::{Duration, NamespaceIx, Probability, StationIx, Time};
-use edgelag_model::case::{Extension, MetricName, Namespace, OpLabel, SLICES, Unit};
+use edgelag_model::case::{Case, Extension, MetricName, Namespace, OpLabel, SLICES, Unit};
 use edgelag_model::price::CostItem;
 use edgelag_plan::{DEFAULT_OPERATIONS, existence_settling_time, has_timeline};
 use edgelag_sim::counters::NamespaceCounters;
@@ -222,31 +222,21 @@ impl Shortfall {
     /// which no trial would show as a drift.
     fn check_existing_keys(&mut self, rows: &mut [SummaryRow], trials: &CaseTrials) {
         let case = trials.case;
+        let rate = case.operations() / case.simulated_span().as_secs_f64();
         for index in case.namespace_indices() {
-            let needed = existence_settling_time(case, index);
-            if needed <= Time::ZERO.since(case.plan.namespaces[index].starts_at) {
-                continue;
-            }
-
             // A longer lead would force a sample, which says less about all the other metrics.
-            let rate = case.operations() / case.simulated_span().as_secs_f64();
-            if rate * needed.as_secs_f64() <= DEFAULT_OPERATIONS {
+            let needed = existence_settling_time(case, index);
+            if has_unsettled_keys(case, index) && rate * needed.as_secs_f64() <= DEFAULT_OPERATIONS
+            {
                 self.lead = self.lead.max(needed);
             }
+        }
 
-            let namespace = &case.namespaces[index];
-            let mut tiers = namespace.tiers();
-            let affects_caches = tiers.any(|tier| !tier.negative || tier.negative_ttl.is_some());
-            for row in rows
-                .iter_mut()
-                .filter(|row| row.namespace() == Some(&namespace.name))
-            {
-                let depends_on_caches = row.metric() == MetricName::OriginRequests
-                    || Gauge::ALL.into_iter().any(|gauge| gauge.describes(row));
-                if row.metric() == MetricName::NotFound || (affects_caches && depends_on_caches) {
-                    remove_bound(row, Trend::Rising);
-                    remove_bound(row, Trend::Falling);
-                }
+        for row in rows {
+            let namespace = row.namespace().and_then(|name| case.find_namespace(name));
+            if depends_on_unsettled_keys(case, namespace, row.metric()) {
+                remove_bound(row, Trend::Rising);
+                remove_bound(row, Trend::Falling);
             }
         }
     }
@@ -285,6 +275,40 @@ impl Shortfall {
             }
         }
     }
+}
+
+/// Returns true if the trials began too late for the right keys of a namespace to exist.
+pub(super) fn has_unsettled_keys(case: &Case, index: NamespaceIx) -> bool {
+    existence_settling_time(case, index) > Time::ZERO.since(case.plan.namespaces[index].starts_at)
+}
+
+/// Returns true if `metric` could take any value once the right keys exist in `namespace`, or in any
+/// namespace if that is `None`.
+pub(crate) fn depends_on_unsettled_keys(
+    case: &Case,
+    namespace: Option<NamespaceIx>,
+    metric: MetricName,
+) -> bool {
+    let depends_on_caches = matches!(
+        metric,
+        MetricName::HitRatio
+            | MetricName::StaleRate
+            | MetricName::ErrorRate
+            | MetricName::Latency
+            | MetricName::OriginRequests
+            | MetricName::OriginBytes
+            | MetricName::Utilization
+            | MetricName::Cost
+    );
+
+    case.namespace_indices()
+        .filter(|&index| namespace.is_none_or(|selected| selected == index))
+        .any(|index| {
+            let mut tiers = case.namespaces[index].tiers();
+            let affects_caches = tiers.any(|tier| !tier.negative || tier.negative_ttl.is_some());
+            (metric == MetricName::NotFound || (affects_caches && depends_on_caches))
+                && has_unsettled_keys(case, index)
+        })
 }
 
 fn is_driven_by_timers(row: &SummaryRow) -> bool {

@@ -574,6 +574,10 @@ fn describe_missing(missing: MissingReason, metric: MetricKey, case: &Case) -> S
             UntestedReason::MissedWrites => {
                 "it depends on all the writes that a replica misses, which takes a higher --effort"
             }
+            UntestedReason::ExistingKeys => {
+                "it depends on which keys exist, and that keeps changing; to ask about a period, \
+                 set `duration` and `keys.existing`"
+            }
             UntestedReason::SteadyState => "incidents take up the whole trial",
             UntestedReason::Queue => "it depends on a queue that the sample can't reproduce",
         },
