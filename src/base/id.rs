@@ -77,6 +77,10 @@ index!(
     StationIx(u32)
 );
 index!(
+    /// An index into a namespace's replica groups.
+    GroupIx(u16)
+);
+index!(
     /// An index into the scenario's flows.
     FlowIx(u16)
 );

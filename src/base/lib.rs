@@ -37,7 +37,7 @@ pub mod words;
 pub use failure::Failure;
 pub use garbage_collection::GarbageCollection;
 pub use id::{
-    ClientGroupIx, FlowIx, KeyId, LocationIx, NamespaceIx, ReplicaIx, StationIx, Version,
+    ClientGroupIx, FlowIx, GroupIx, KeyId, LocationIx, NamespaceIx, ReplicaIx, StationIx, Version,
 };
 pub use initial_versions::InitialVersions;
 pub use input_error::InputError;

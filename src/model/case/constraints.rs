@@ -287,6 +287,7 @@ impl ExecutionConstraints {
         let namespace = &case.namespaces[index];
         let Namespace {
             policy,
+            groups,
             local,
             edge,
             upper,
@@ -370,6 +371,10 @@ impl ExecutionConstraints {
             constraints.mark_non_poisson(NonPoissonCause::Surges, "caches that start empty");
         }
 
+        // Writes that run ahead of the reads are logged for a single group.
+        if groups.indices().len() > 1 {
+            constraints.require(&[TimeOrder]);
+        }
         if *may_fail {
             constraints.require(&[TimeOrder]);
         }

@@ -126,6 +126,7 @@ impl DelayEstimator<'_> {
             price: _,
             has_assumed_capacity: _,
             has_faults: _,
+            groups: _,
         } = namespace;
 
         let replication = policy.tail_lag(self.draws)

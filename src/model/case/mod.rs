@@ -12,6 +12,7 @@ mod delays;
 mod failover;
 mod fast_forward;
 mod flow;
+mod groups;
 mod incidents;
 mod location_groups;
 mod metrics;
@@ -54,6 +55,7 @@ pub use constraints::ExecutionConstraints;
 pub use delays::Delays;
 pub use fast_forward::{FastForward, Plateau};
 pub use flow::{Flow, FlowFailure, FlowSession, FlowStep, Item, ItemKey, Requirement, StepRef};
+pub use groups::GroupLayout;
 pub use incidents::{Incident, IncidentKind, IncidentTiming, Phase, Stage, UnknownPhase};
 pub use metrics::{
     Aggregation, AlertLevel, EACH_LOCATION, IndependenceUnit, METRICS, MetricDefinition, MetricKey,

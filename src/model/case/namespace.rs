@@ -5,7 +5,7 @@ use serde::Deserialize;
 
 use edgelag_base::{Bytes, ClientGroupIx, Duration, LocationIx, NamespaceIx, Probability, Rate};
 
-use super::{ChangeStream, LimitedTiers, StationTable};
+use super::{ChangeStream, GroupLayout, LimitedTiers, StationTable};
 use crate::cache::{Lifetimes, PurgeBy, PurgeSpec, Tier, TierSpec};
 use crate::conflicts::{ConflictsSpec, UpdatesSpec};
 use crate::price::{CostItem, Price};
@@ -24,6 +24,8 @@ pub struct Namespace {
     pub placement: Placement,
     /// The replication policy, which controls how writes propagate and reads are served.
     pub policy: Policy,
+    /// The replica groups that the keys are divided into.
+    pub groups: GroupLayout,
     /// The in-process cache settings, if any.
     pub local: Option<TierSpec>,
     /// The edge cache settings, if any.

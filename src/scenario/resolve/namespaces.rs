@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 use edgelag_base::{ClientGroupIx, Duration, LocationIx, NamespaceIx, ReplicaIx, Spanned};
 use edgelag_model::cache::TierSpec;
-use edgelag_model::case::{ClientGroup, Namespace, UpperTier};
+use edgelag_model::case::{ClientGroup, GroupLayout, Namespace, UpperTier};
 use edgelag_model::conflicts::UpdatesSpec;
 use edgelag_model::network::Network;
 use edgelag_model::replication::{
@@ -167,6 +167,7 @@ impl<'a> NamespaceContext<'a> {
             catalog,
             placement,
             policy,
+            groups: GroupLayout::default(),
             local,
             edge,
             upper,

@@ -44,7 +44,7 @@ impl CacheHandler<'_, '_> {
         let mut response = value;
         let check = self
             .meter
-            .check_read(self.group, key, value.version, now, now);
+            .check_read(self.groups.for_key(key), key, value.version, now, now);
         if check.is_stale() {
             let entry = ServedEntry {
                 cache,
@@ -72,9 +72,13 @@ impl CacheHandler<'_, '_> {
         }
 
         let just_after = value.relayed_at + Duration::from_nanos(1);
-        let check = self
-            .meter
-            .check_read(self.group, key, value.version, just_after, just_after);
+        let check = self.meter.check_read(
+            self.groups.for_key(key),
+            key,
+            value.version,
+            just_after,
+            just_after,
+        );
         !check.is_stale()
     }
 
@@ -116,11 +120,13 @@ impl CacheHandler<'_, '_> {
         let upper = self.tiers.spec.upper.as_ref();
         let from = upper.map_or(reader, |upper| upper.location_for(reader));
 
-        let replica_version = self.group.version_on_route(
-            Request::new(self.tiers.index, from, key, self.group.stream),
+        let replica_version = self.groups.for_key(key).version_on_route(
+            Request::new(self.tiers.index, from, key, self.groups.stream),
             now,
         );
-        self.group.sees(key, value.version, replica_version)
+        self.groups
+            .for_key(key)
+            .sees(key, value.version, replica_version)
     }
 
     /// Finds the nearest upstream cache entry that would serve the same version as `entry`.

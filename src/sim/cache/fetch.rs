@@ -71,7 +71,12 @@ impl CacheHandler<'_, '_> {
     /// waiting for the timeout, provided there is a stale-if-error fallback.
     fn send_to_replicas(&mut self, id: FetchId) {
         let read = self.replica_read(id);
-        if self.group.is_known_unavailable(self.context, read.request) && self.has_fallback(id) {
+        if self
+            .groups
+            .for_key(read.request.key)
+            .is_known_unavailable(self.context, read.request)
+            && self.has_fallback(id)
+        {
             self.complete_fetch(
                 id,
                 ReadResponse::failed(Failure::TimedOut, self.context.now()),

@@ -81,7 +81,11 @@ impl CacheHandler<'_, '_> {
             fetch: Some(id),
             response,
             missing_name: fetch.lookup.name.filter(|name| {
-                response.failure.is_none() && !self.group.sees(key, response.version, name.version)
+                response.failure.is_none()
+                    && !self
+                        .groups
+                        .for_key(key)
+                        .sees(key, response.version, name.version)
             }),
             has_waiters: fetch.waiters().any(|waiter| !self.is_probe(waiter)),
             ttl: self

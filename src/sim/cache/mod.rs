@@ -27,7 +27,7 @@ use crate::context::effect::{Effect, Effects};
 use crate::event::id_slab::IdSlab;
 use crate::event::{CacheEvent, CacheId, Event, FetchId, OpId, ProbeId, Waiter};
 use crate::event_queue::Priority;
-use crate::group::ReplicaGroup;
+use crate::group::ReplicaGroups;
 use crate::meter::Meter;
 use crate::request::Probe;
 use crate::request::message::MessageTag;
@@ -93,7 +93,7 @@ pub(crate) struct CacheHandler<'w, 'a> {
     pub(crate) stations: &'w mut Stations<'a>,
     pub(crate) meter: &'w mut Meter<'a>,
     pub(crate) effects: &'w mut Effects,
-    pub(crate) group: &'w ReplicaGroup<'a>,
+    pub(crate) groups: &'w ReplicaGroups<'a>,
     pub(crate) operations: Operations<'w>,
 }
 

@@ -14,7 +14,7 @@ use crate::event::priority;
 use crate::event::{CacheEvent, WaitingPurgeId};
 use crate::faults::connections::retransmit_limit;
 use crate::faults::{Dropped, Transmission};
-use crate::group::ReplicaGroup;
+use crate::group::ReplicaGroups;
 use crate::group::write_log::{LoggedEvent, ScheduledEvent};
 use crate::request::{CommittedWrite, WaitingPurge};
 use crate::trace::{Payload, StepKind, TraceId, TraceStep};
@@ -40,13 +40,13 @@ impl<'a> PurgeMessage<'a> {
     /// and none if purging is off for those caches.
     fn all(
         trial: &Trial,
-        group: &ReplicaGroup<'a>,
+        groups: &ReplicaGroups<'a>,
         caches: CacheGroup,
         write: CommittedWrite,
     ) -> impl Iterator<Item = PurgeMessage<'a>> + use<'a> {
-        let first = caches.purge(group.spec).map(|(to, rules)| {
+        let first = caches.purge(groups.spec).map(|(to, rules)| {
             let message = PurgeMessage {
-                namespace: group.index,
+                namespace: groups.index,
                 caches,
                 to,
                 rules,
@@ -54,7 +54,7 @@ impl<'a> PurgeMessage<'a> {
                 sent_at: write.at,
                 parent_stream: write.rng_stream,
             };
-            message.in_next_batch(trial, group.stream)
+            message.in_next_batch(trial, groups.stream)
         });
         let repeat = first.and_then(PurgeMessage::repeat);
         first.into_iter().chain(repeat)
@@ -172,7 +172,7 @@ impl CacheHandler<'_, '_> {
             .weight(self.tiers.index, write.key, write.at);
         for position in 0..self.tiers.purge_targets.len() {
             let caches = self.tiers.purge_targets[position];
-            for message in PurgeMessage::all(self.context.trial, self.group, caches, write) {
+            for message in PurgeMessage::all(self.context.trial, self.groups, caches, write) {
                 if is_measured && message.tier() == Tier::Edge {
                     self.meter
                         .counters
@@ -268,7 +268,7 @@ impl CacheHandler<'_, '_> {
 
         for &write in writes {
             for &caches in &targets {
-                for message in PurgeMessage::all(trial, self.group, caches, write) {
+                for message in PurgeMessage::all(trial, self.groups, caches, write) {
                     if message.is_lost(trial) {
                         continue;
                     }

@@ -94,8 +94,11 @@ impl CacheHandler<'_, '_> {
         match lookup.name {
             None => cache.decide(lookup.key, lookup.mode, now).action,
             Some(name) => {
-                let is_sufficient =
-                    |cached_version| self.group.sees(lookup.key, cached_version, name.version);
+                let is_sufficient = |cached_version| {
+                    self.groups
+                        .for_key(lookup.key)
+                        .sees(lookup.key, cached_version, name.version)
+                };
                 cache.decide_by_name(lookup.key, name, is_sufficient, now)
             }
         }

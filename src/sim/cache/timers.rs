@@ -72,7 +72,7 @@ impl CacheHandler<'_, '_> {
             return false;
         };
         self.meter
-            .check_read(self.group, key, entry.version, now, now)
+            .check_read(self.groups.for_key(key), key, entry.version, now, now)
             .is_stale()
     }
 }

@@ -410,7 +410,7 @@ impl ClientHandler<'_, '_> {
                     Some(_) if version.is_absent() => now,
                     Some(_) => first
                         .holds_until
-                        .min(self.groups[namespace].expiry(key, version)),
+                        .min(self.groups[namespace].for_key(key).expiry(key, version)),
                 };
                 return until.earlier_by(access_delay);
             }

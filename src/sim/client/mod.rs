@@ -32,7 +32,7 @@ use crate::context::effect::{Commit, Effects};
 use crate::event::id_slab::IdSlab;
 use crate::event::{ClientEvent, OpId, ResponseId};
 use crate::flow::Flows;
-use crate::group::ReplicaGroup;
+use crate::group::ReplicaGroups;
 use crate::meter::Meter;
 use crate::request::record::{RequestRecords, WriteTags};
 use crate::request::{Operation, Response, StartedWrite};
@@ -129,7 +129,7 @@ pub(crate) struct ClientHandler<'w, 'a> {
     pub(crate) stations: &'w mut Stations<'a>,
     pub(crate) meters: &'w mut [Meter<'a>],
     pub(crate) effects: &'w mut Effects,
-    pub(crate) groups: &'w [ReplicaGroup<'a>],
+    pub(crate) groups: &'w [ReplicaGroups<'a>],
     pub(crate) caches: &'w Caches<'a>,
 }
 

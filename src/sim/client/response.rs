@@ -27,7 +27,7 @@ impl ClientHandler<'_, '_> {
     /// Sends an operation's result from the serving location to the client.
     pub(crate) fn respond(&mut self, op: OpId, result: ReadResponse, source: ResponseSource) {
         let operation = self.clients.remove_op(op);
-        let group = &self.groups[operation.namespace];
+        let group = self.groups[operation.namespace].for_key(operation.key);
         let mut response = Response {
             operation,
             result: group.apply_expiry(operation.key, result, self.context.now()),
@@ -234,7 +234,7 @@ impl ClientHandler<'_, '_> {
             source: response.source,
             at: self.context.now(),
         };
-        let group = &self.groups[operation.namespace];
+        let group = self.groups[operation.namespace].for_key(operation.key);
         let check = self.meters[operation.namespace].count_read(
             group,
             operation.location,
@@ -260,7 +260,8 @@ impl ClientHandler<'_, '_> {
         let operation = &response.operation;
         let client_group = &self.context.trial.case.client_groups[operation.client.group];
         if let Some(recorder) = &mut self.clients.recorder
-            && let Some(log) = self.groups[operation.namespace].replicas.log()
+            && let group = self.groups[operation.namespace].for_key(operation.key)
+            && let Some(log) = group.replicas.log()
             && client_group.has_position_token()
             && let Some(request) = self.clients.requests.for_operation(operation)
             && let Some(user) = request.user
@@ -271,7 +272,7 @@ impl ClientHandler<'_, '_> {
                 .current
                 .position
                 .max(version_position.unwrap_or(LogPosition::START));
-            recorder.users.advance(user, operation.namespace, position);
+            recorder.users.advance(user, group.id, position);
         }
     }
 

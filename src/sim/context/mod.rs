@@ -11,7 +11,7 @@ use edgelag_base::{Duration, KeyId, NamespaceIx, RngStream, Time, Version};
 
 use crate::context::budget::Budget;
 use crate::counters::{Transient, Transients};
-use crate::event::Event;
+use crate::event::{Event, GroupId};
 use crate::event_queue::{EventQueue, EventRank, Priority};
 use crate::faults::Faults;
 use crate::request::message::{Endpoints, MessageTag};
@@ -172,6 +172,15 @@ impl<'a> Context<'a> {
                 at: self.pending.now(),
                 kind,
             });
+        }
+    }
+
+    /// Records a trace step that concerns all keys in `group`, if the traced key is one of them.
+    pub(crate) fn record_group_step(&mut self, group: GroupId, kind: StepKind) {
+        if let Some(tracer) = &self.tracer
+            && GroupId::for_key(self.trial.case, tracer.namespace, tracer.key) == group
+        {
+            self.record_namespace_step(group.namespace, kind);
         }
     }
 

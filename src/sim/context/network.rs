@@ -2,10 +2,11 @@
 //! notified.
 
 use edgelag_base::{Duration, LocationIx, NamespaceIx, RngStream, Time};
-use edgelag_model::faults::{FaultEffect, LinkImpairment, Occurrence};
+use edgelag_model::faults::{DiskState, FaultEffect, LinkImpairment, Occurrence};
 use edgelag_model::network::Leg;
 
 use crate::context::Context;
+use crate::event::GroupId;
 use crate::event::priority;
 use crate::event::{Event, FaultPhase};
 use crate::faults::connections::retransmit_limit;
@@ -47,28 +48,26 @@ impl Context<'_> {
     #[inline]
     pub(crate) fn reply_delay(
         &self,
-        namespace: NamespaceIx,
+        group: GroupId,
         ends: Endpoints,
         rng_stream: RngStream,
     ) -> Result<Option<Duration>, Dropped> {
+        let namespace = group.namespace;
         if let Some(faults) = self.active_faults() {
             let transmission = self.transmission(namespace, ends, Duration::ZERO, rng_stream);
             let departs_at = self.now() + faults.retransmission_delay(&transmission)?;
-            if self
-                .first_outage(namespace, ends.from, departs_at)
-                .is_some()
-            {
+            if self.first_outage(group, ends.from, departs_at).is_some() {
                 return Err(Dropped);
             }
         }
         self.message_delay(namespace, Leg::Response, ends, rng_stream)
     }
 
-    /// Returns when the namespace's node at `location` next goes down, or `None` if the node stays
+    /// Returns when the group's node at `location` next goes down, or `None` if the node stays
     /// up long enough to send a buffered message at `departs_at`.
     pub(crate) fn first_outage(
         &self,
-        namespace: NamespaceIx,
+        group: GroupId,
         location: LocationIx,
         departs_at: Time,
     ) -> Option<Time> {
@@ -77,12 +76,22 @@ impl Context<'_> {
         }
 
         let faults = self.faults.as_ref()?;
-        let replicas = &self.trial.case.namespaces[namespace].placement.at;
         faults
             .next_start(self.now(), |effect| {
-                effect.takes_down(location, namespace, replicas).is_some()
+                self.takes_down(effect, group, location).is_some()
             })
             .filter(|&outage| outage <= departs_at)
+    }
+
+    /// Returns the state of its disk if `effect` takes down the group's node at `location`.
+    pub(crate) fn takes_down(
+        &self,
+        effect: &FaultEffect,
+        group: GroupId,
+        location: LocationIx,
+    ) -> Option<DiskState> {
+        let namespace = &self.trial.case.namespaces[group.namespace];
+        effect.takes_down(location, group.namespace, &namespace.placement.at)
     }
 
     /// Adds fault-induced latency to `delay`. Faults can slow down even a same-location request.

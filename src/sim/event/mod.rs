@@ -6,9 +6,9 @@ pub(crate) mod priority;
 
 use std::num::NonZeroU32;
 
-use edgelag_base::{KeyId, LocationIx, NamespaceIx, ReplicaIx, StationIx};
+use edgelag_base::{GroupIx, KeyId, LocationIx, NamespaceIx, ReplicaIx, StationIx};
 use edgelag_model::cache::Tier;
-use edgelag_model::case::{CacheGroup, Namespace};
+use edgelag_model::case::{CacheGroup, Case, Namespace};
 use edgelag_model::replication::{Message, Participant};
 
 use crate::event::hold::{Hold, ReplicaOpId};
@@ -283,6 +283,31 @@ pub(crate) enum CacheEvent {
     Purge(CacheGroup, KeyId),
 }
 
+/// Identifies a replica group among those of all namespaces.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub(crate) struct GroupId {
+    pub(crate) namespace: NamespaceIx,
+    pub(crate) group: GroupIx,
+}
+
+impl GroupId {
+    /// Returns the group that holds `key`.
+    #[inline]
+    pub(crate) fn for_key(case: &Case, namespace: NamespaceIx, key: KeyId) -> GroupId {
+        let group = case.namespaces[namespace].groups.group_for(key);
+        GroupId { namespace, group }
+    }
+
+    /// Lists a namespace's groups in order.
+    pub(crate) fn all(
+        case: &Case,
+        namespace: NamespaceIx,
+    ) -> impl Iterator<Item = GroupId> + use<> {
+        let groups = case.namespaces[namespace].groups.indices();
+        groups.map(move |group| GroupId { namespace, group })
+    }
+}
+
 /// A scheduled simulation event.
 #[derive(Debug)]
 pub(crate) enum Event {
@@ -301,9 +326,9 @@ pub(crate) enum Event {
     /// A precomputed read result reaches its requester.
     ComputedRead(ComputedReadId),
     /// A write in a follower's replay queue is due to be applied.
-    ReplayDue(NamespaceIx, ReplicaIx),
+    ReplayDue(GroupId, ReplicaIx),
     /// A replica group's availability or leadership changes.
-    Membership(NamespaceIx, MembershipChange),
+    Membership(GroupId, MembershipChange),
     /// A change stream sends a change to the downstream namespace's replicas.
     ChangeDue(ChangeId),
     /// A server finishes a job.

@@ -10,7 +10,7 @@ use rustc_hash::FxHashMap;
 use edgelag_base::{ClientGroupIx, KeyId, Version};
 use edgelag_model::case::{Case, FlowStep, Item, ItemKey};
 
-use crate::group::ReplicaGroup;
+use crate::group::ReplicaGroups;
 use crate::request::record::{ChangeNumber, ChangePart};
 
 /// An ordered pair of keys that a flow writes together for the same item. `Changes` maps each link
@@ -61,7 +61,7 @@ impl Changes {
     /// part of the preceding change.
     pub(crate) fn change_for(
         &self,
-        groups: &[ReplicaGroup],
+        groups: &[ReplicaGroups],
         link: Link,
         version: Version,
     ) -> ChangeNumber {
@@ -84,7 +84,7 @@ impl Changes {
     /// `change` hasn't written the key, any change that started later supersedes it.
     pub(crate) fn successor(
         &self,
-        groups: &[ReplicaGroup],
+        groups: &[ReplicaGroups],
         link: Link,
         change: ChangeNumber,
     ) -> Option<Version> {
@@ -124,12 +124,12 @@ impl Changes {
 /// Counts the entries in `versions` at or before `version` in the key's write order.
 fn count_up_to(
     versions: &[LinkedVersion],
-    groups: &[ReplicaGroup],
+    groups: &[ReplicaGroups],
     link: Link,
     version: Version,
 ) -> usize {
-    let origin = &groups[link.key.origin];
     let key = link.key.for_item(link.item);
+    let origin = groups[link.key.origin].for_key(key);
 
     let ordinal = origin.commits.ordinal(key, version);
     versions.partition_point(|linked| origin.commits.ordinal(key, linked.version) <= ordinal)
@@ -141,7 +141,7 @@ impl Changes {
     pub(crate) fn link_version(
         &mut self,
         case: &Case,
-        groups: &[ReplicaGroup],
+        groups: &[ReplicaGroups],
         writer: ClientGroupIx,
         part: ChangePart,
         key: KeyId,

@@ -6,7 +6,7 @@ use edgelag_model::case::{Case, FlowStep};
 use super::changes::Changes;
 use crate::flow::RunningFlow;
 use crate::flow::changes::Link;
-use crate::group::ReplicaGroup;
+use crate::group::ReplicaGroups;
 use crate::request::Response;
 use crate::request::record::ChangeNumber;
 
@@ -32,7 +32,7 @@ pub(crate) enum VersionMatch {
 #[derive(Clone, Copy)]
 pub(crate) struct FlowChecker<'w> {
     pub(crate) case: &'w Case,
-    pub(crate) groups: &'w [ReplicaGroup<'w>],
+    pub(crate) groups: &'w [ReplicaGroups<'w>],
     pub(crate) changes: &'w Changes,
 }
 
@@ -135,7 +135,7 @@ impl FlowChecker<'_> {
     ) -> VersionMatch {
         match required {
             RequiredVersion::Version(version) => {
-                let group = &self.groups[namespace];
+                let group = self.groups[namespace].for_key(key);
                 if read_version.number() == version.number() {
                     VersionMatch::Same
                 } else if group.sees(key, read_version, version) {
@@ -154,9 +154,11 @@ impl FlowChecker<'_> {
                 // Concurrent changes can land out of order, so compare the key's versions when
                 // possible, not the change numbers.
                 let is_newer = match changes.first_version(link, change) {
-                    Some(written_version) => {
-                        self.groups[link.key.origin].sees(key, read_version, written_version)
-                    }
+                    Some(written_version) => self.groups[link.key.origin].for_key(key).sees(
+                        key,
+                        read_version,
+                        written_version,
+                    ),
                     None => read_change > change,
                 };
                 if is_newer {
@@ -190,7 +192,7 @@ impl FlowChecker<'_> {
         }
 
         // The key's origin namespace tracks every issued version, including uncommitted ones.
-        let origin = &self.groups[step.key.origin];
+        let origin = self.groups[step.key.origin].for_key(read.operation.key);
         let ledger = origin
             .commits
             .live_ledger()

@@ -228,7 +228,7 @@ impl ReplicaGroup<'_> {
             let unsampled_fraction = |kind| {
                 let choice = trial.keys[client_group].for_kind(kind);
                 (1.0 - sample
-                    .keys(self.index)
+                    .keys(self.id.namespace)
                     .map(|key| choice.mean_fraction(key))
                     .sum::<f64>())
                 .max(0.0)

@@ -57,7 +57,7 @@ impl ReplicaGroup<'_> {
             let join = self.replicas.join_all(key);
             self.replicas.version_vector(join).to_vec()
         };
-        let weight = |key, at| trial.weight(self.index, key, at);
+        let weight = |key, at| trial.weight(self.id.namespace, key, at);
         Some(ledger.count_kept_updates(final_writes, weight))
     }
 
@@ -186,7 +186,7 @@ mod tests {
             let trial = Trial::new(&scenario.cases[0], 0, &|_| true);
             let mut world = World::new(&trial, OpScope::Everything);
             assert_eq!(world.run(&|_| true), Ok(()));
-            let group = &mut world.groups[0];
+            let group = world.groups[0].iter_mut().next().unwrap();
             let counters = &world.meters[0].counters;
             let mut included = 0;
             for key in group.replicas.received_keys() {

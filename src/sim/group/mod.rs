@@ -1,4 +1,4 @@
-//! Replica group state: one namespace's replicas and their view of each other.
+//! Replica group state: the replicas of some of a namespace's keys, and their view of each other.
 //!
 //! Only the `replica` module mutates this state. Caches, clients, and observers just read it.
 
@@ -14,7 +14,8 @@ pub(crate) mod liveness;
 pub(crate) mod log_waiters;
 pub(crate) mod membership;
 pub(crate) mod merging;
-mod quota;
+mod namespace;
+pub(crate) mod quota;
 mod routing;
 pub(crate) mod terms;
 pub(crate) mod transit;
@@ -34,11 +35,11 @@ use edgelag_model::cache::ReadResponse;
 use edgelag_model::case::{ClientGroup, Namespace, NamespacePlan};
 use edgelag_model::conflicts::{Clocks, UpdatesSpec};
 use edgelag_model::hedge_delay::LatencyQuantiles;
-use edgelag_model::quota::Quota;
 use edgelag_model::replication::{
     AppliedVersion, GossipSchedule, Placement, ReadJoins, Replicas, VersionHistory,
 };
 
+use crate::event::GroupId;
 use crate::faults::clock_faults;
 use crate::group::background_traffic::BackgroundTraffic;
 use crate::group::channels::Channels;
@@ -58,9 +59,12 @@ use crate::trial::Trial;
 use commits::retention::{Retention, RetentionRules};
 use commits::{Commits, Oracle};
 
-/// One namespace's replicas and their replication state.
+pub(crate) use namespace::ReplicaGroups;
+
+/// The replicas of the keys that have the same leader and are hit by the same faults, and their
+/// replication state.
 pub(crate) struct ReplicaGroup<'a> {
-    pub(crate) index: NamespaceIx,
+    pub(crate) id: GroupId,
     pub(crate) spec: &'a Namespace,
     pub(crate) plan: &'a NamespacePlan,
     /// Replica locations, plus each location's current replica preference order.
@@ -99,7 +103,6 @@ pub(crate) struct ReplicaGroup<'a> {
     pub(crate) being_stored: FxHashSet<ReceivedWrite>,
     /// The clocks that timestamp writes, or `None` if writes are ordered by arrival.
     pub(crate) clocks: Option<Clocks>,
-    quota: Option<Quota>,
     /// Pending writes, tracked only if updates use compare-and-set or run at the key's owner.
     pub(crate) in_flight_writes: Option<InFlightWrites>,
 
@@ -120,11 +123,8 @@ pub(crate) struct ReplicaGroup<'a> {
 impl<'a> ReplicaGroup<'a> {
     /// Creates the group in its initial state. Passing `retention` enables garbage collection of
     /// old versions.
-    pub(crate) fn new(
-        trial: &Trial<'a>,
-        index: NamespaceIx,
-        retention: Option<RetentionRules>,
-    ) -> ReplicaGroup<'a> {
+    fn new(trial: &Trial<'a>, id: GroupId, retention: Option<RetentionRules>) -> ReplicaGroup<'a> {
+        let index = id.namespace;
         let spec = &trial.case.namespaces[index];
         let plan = &trial.case.plan.namespaces[index];
         let initial_versions = spec.catalog.initial_versions(trial.existence_stream(index));
@@ -138,7 +138,7 @@ impl<'a> ReplicaGroup<'a> {
         let compares_versions = !matches!(spec.updates, UpdatesSpec::ReadThenWrite);
 
         ReplicaGroup {
-            index,
+            id,
             spec,
             plan,
             placement: Cow::Borrowed(&spec.placement),
@@ -160,9 +160,6 @@ impl<'a> ReplicaGroup<'a> {
             unapplied: UnappliedWrites::default(),
             being_stored: FxHashSet::default(),
             clocks,
-            quota: spec.quota.map(|quota| {
-                Quota::new(quota).with_exhausted(plan.exhausted.clone(), plan.starts_at)
-            }),
             in_flight_writes: compares_versions.then(InFlightWrites::default),
             contacts: GossipSchedule::default(),
             read_latencies: LatencyQuantiles::default(),
@@ -173,20 +170,14 @@ impl<'a> ReplicaGroup<'a> {
         }
     }
 
-    /// Creates a group that serves reads from a trial's recorded write log.
-    pub(crate) fn from_log(
-        trial: &Trial<'a>,
-        index: NamespaceIx,
-        log: &NamespaceLog,
-    ) -> ReplicaGroup<'a> {
-        let mut group = ReplicaGroup::new(trial, index, None);
-        group.replicas = Replicas::Past(log.replicas.clone());
-        group.commits.oracle = Oracle::Past(log.commit_history.clone());
-        group
+    /// Makes the group serve reads from a trial's recorded write log.
+    fn read_from(&mut self, log: &NamespaceLog) {
+        self.replicas = Replicas::Past(log.replicas.clone());
+        self.commits.oracle = Oracle::Past(log.commit_history.clone());
     }
 
     /// Converts the group into a write log after the trial's write-only pass.
-    pub(crate) fn into_log(mut self, caches: CacheLog) -> NamespaceLog {
+    fn into_log(mut self, caches: CacheLog) -> NamespaceLog {
         let commit_history = CommitHistory::from(&*self.commits.ledger());
         let versions = VersionHistory::new(
             self.spec.placement.count(),
@@ -210,6 +201,11 @@ impl<'a> ReplicaGroup<'a> {
         keys.sort();
         keys.dedup();
         keys
+    }
+
+    /// Returns the leader that the trial started with, or `None` for a leaderless policy.
+    pub(crate) fn initial_leader(&self) -> Option<ReplicaIx> {
+        self.spec.policy.initial_leader()
     }
 
     /// Returns the current term's leader, or `None` for a leaderless policy.

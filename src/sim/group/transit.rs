@@ -119,7 +119,7 @@ impl ReplicaGroup<'_> {
     ) -> Result<Transit, Dropped> {
         let endpoints = self.endpoints(outgoing.trip, outgoing.coordinator);
         let loss_stream = outgoing.trip.loss_stream(outgoing.rng_stream);
-        let transmission = context.transmission(self.index, endpoints, delay, loss_stream);
+        let transmission = context.transmission(self.id.namespace, endpoints, delay, loss_stream);
 
         match outgoing.delivery {
             Delivery::InOrder => self.stream_delay(faults, transmission),

@@ -10,7 +10,7 @@ use edgelag_model::price::CostItem;
 use edgelag_model::replication::StrongRead;
 use edgelag_model::workload::OpKind;
 
-use crate::counters::{CompletedRead, NamespaceCounters, Segmented, weighted};
+use crate::counters::{CompletedRead, Merge, NamespaceCounters, Segmented, weighted};
 use crate::group::ReplicaGroup;
 use crate::group::commits::Oracle;
 use crate::oracle::{CommitReader, ReadCheck, ResponseSource};
@@ -70,11 +70,12 @@ impl<'a> Meter<'a> {
     pub(crate) fn count_final_state(&mut self, trial: &Trial, group: &mut ReplicaGroup) {
         group.count_lost_writes(trial, &mut self.counters);
 
+        let updates_kept = &mut self.counters.total.updates_kept;
         if let Some(updates) = &group.commits.updates {
-            self.counters.total.updates_kept = updates.count_kept_updates();
+            updates_kept.merge(&updates.count_kept_updates());
         }
-        if let Some(updates_kept) = group.count_kept_updates(trial) {
-            self.counters.total.updates_kept = updates_kept;
+        if let Some(merged) = group.count_kept_updates(trial) {
+            updates_kept.merge(&merged);
         }
     }
 

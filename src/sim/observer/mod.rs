@@ -26,7 +26,7 @@ use crate::context::effect::{Effect, Effects};
 use crate::counters::{Merge, NamespaceCounters, Segmented, TrialResult};
 use crate::event::priority;
 use crate::event::{CacheId, Event, ObserverEvent, ProbedWriteId};
-use crate::group::ReplicaGroup;
+use crate::group::ReplicaGroups;
 use crate::group::write_log::{LoggedEvent, ScheduledEvent};
 use crate::request::{Probe, ProbeKind};
 use crate::trial::{OpScope, Trial};
@@ -260,6 +260,6 @@ impl Observers {
 /// The read-only view of a trial that observers get.
 pub(crate) struct TrialView<'w> {
     pub(crate) context: &'w Context<'w>,
-    pub(crate) groups: &'w [ReplicaGroup<'w>],
+    pub(crate) groups: &'w [ReplicaGroups<'w>],
     pub(crate) tiers: &'w [Tiers<'w>],
 }

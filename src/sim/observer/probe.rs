@@ -105,7 +105,7 @@ impl Observers {
     /// index into the configured post-commit delays.
     pub(super) fn send_probes(&mut self, view: &TrialView, id: ProbedWriteId, delay: u16) {
         let write = self.probed_writes[id.0 as usize];
-        let group = &view.groups[write.namespace];
+        let group = view.groups[write.namespace].for_key(write.key);
 
         for &location in &group.spec.visibility.from {
             if !is_simulated(view, location) {
@@ -137,7 +137,7 @@ impl Observers {
         response: Version,
     ) {
         let write = self.probed_writes[id.0 as usize];
-        let group = &view.groups[write.namespace];
+        let group = view.groups[write.namespace].for_key(write.key);
         let is_fresh = if group.replicas.merges() {
             group
                 .probe_joins

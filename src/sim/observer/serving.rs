@@ -169,7 +169,7 @@ impl TrialView<'_> {
     ) -> ServedState {
         let inspection = Inspection {
             view: self,
-            group: &self.groups[namespace],
+            group: self.groups[namespace].for_key(write.key),
             location,
             key: write.key,
             target: write.version,
@@ -208,7 +208,7 @@ impl<'w> Inspection<'w> {
 
     fn may_take(&self, detour: Detour) -> bool {
         let detours = &self.view.context.trial.detours;
-        detours.contains(self.group.index, self.location, detour)
+        detours.contains(self.group.id.namespace, self.location, detour)
     }
 
     /// Evaluates one read path, which goes through `caches` and then from `sender` to the replicas.
@@ -296,7 +296,7 @@ impl<'w> Inspection<'w> {
             may_miss: false,
             ..TierState::ABSENT
         };
-        let tiers = &self.view.tiers[self.group.index];
+        let tiers = &self.view.tiers[self.group.id.namespace];
         for id in tiers.serving(tier, self.location) {
             let cache = tiers.get(id);
             let decision = cache.decide(self.key, LookupMode::Any, self.now);
@@ -349,7 +349,7 @@ impl<'w> Inspection<'w> {
 
     /// Adjusts the store's worst-case response for active error-injection faults.
     fn with_errors(&self, response: WorstResponse) -> WorstResponse {
-        let namespace = self.group.index;
+        let namespace = self.group.id.namespace;
         match self.view.context.active_faults() {
             Some(faults) if faults.always_injects_error(namespace) => WorstResponse::Failure,
             Some(faults) if faults.may_inject_error(namespace) => {

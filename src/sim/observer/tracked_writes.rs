@@ -9,7 +9,7 @@ use edgelag_base::{KeyId, LocationIx, ReplicaIx, Time, Version};
 use edgelag_model::case::Visibility;
 
 use super::selection::ObservationWeight;
-use crate::group::ReplicaGroup;
+use crate::group::{ReplicaGroup, ReplicaGroups};
 use crate::request::StartedWrite;
 
 /// One namespace's tracked writes.
@@ -22,7 +22,7 @@ pub(super) struct TrackedWrites {
     /// Writes that no watched location can miss anymore, grouped by key and sorted oldest first.
     /// They move back to `active` only if an older version reappears.
     settled: FxHashMap<KeyId, Vec<u32>>,
-    /// The value of [`ReplicaGroup::rollbacks`] when the settled writes were last checked.
+    /// The sum of [`ReplicaGroup::rollbacks`] when the settled writes were last checked.
     rollbacks: u64,
     /// The watched locations, as indices into [`Visibility::readers`].
     pub(super) watched: Vec<u16>,
@@ -340,17 +340,18 @@ impl TrackedWrites {
 
     /// Resyncs the tracked writes with each replica's current version, which a fault may have
     /// changed.
-    pub(super) fn update_all(&mut self, group: &ReplicaGroup, now: Time) {
+    pub(super) fn update_all(&mut self, groups: &ReplicaGroups, now: Time) {
         let holders = |key| {
-            group
-                .placement
-                .replicas()
-                .filter(move |&replica| group.may_store(replica, key))
+            let group = groups.for_key(key);
+            let replicas = group.placement.replicas();
+            replicas.filter(move |&replica| group.may_store(replica, key))
         };
 
-        if std::mem::replace(&mut self.rollbacks, group.rollbacks) != group.rollbacks {
+        let rollbacks = groups.iter().map(|group| group.rollbacks).sum();
+        if std::mem::replace(&mut self.rollbacks, rollbacks) != rollbacks {
             let keys: Vec<KeyId> = self.settled.keys().copied().collect();
             for key in keys {
+                let group = groups.for_key(key);
                 for replica in holders(key) {
                     self.reopen(key, group.replicas.version_at(replica, key, now), group);
                 }
@@ -358,6 +359,7 @@ impl TrackedWrites {
         }
 
         for (&key, indices) in &self.active {
+            let group = groups.for_key(key);
             for replica in holders(key) {
                 let held = group.replicas.version_at(replica, key, now);
                 for &index in indices {

@@ -41,7 +41,12 @@ impl Observers {
             return;
         };
 
-        let tracked = TrackedWrite::new(write, observed, &view.groups[namespace], now);
+        let tracked = TrackedWrite::new(
+            write,
+            observed,
+            view.groups[namespace].for_key(write.key),
+            now,
+        );
         let tracked_writes = &mut self.tracked_writes[namespace];
         let index = tracked_writes.insert(tracked);
         tracked_writes.activate(index);
@@ -55,7 +60,7 @@ impl Observers {
         namespace: NamespaceIx,
         applied: &AppliedVersion,
     ) {
-        let group = &view.groups[namespace];
+        let group = view.groups[namespace].for_key(applied.key);
         self.tracked_writes[namespace].reopen(applied.key, applied.held, group);
 
         // Loop by index: `schedule_checks` needs `&mut self`, and cloning the list would allocate.
@@ -154,7 +159,7 @@ impl Observers {
             .missing_names(key, now)
             .map(|(_, entry)| entry.response);
 
-        let group = &view.groups[cache.namespace];
+        let group = view.groups[cache.namespace].for_key(key);
         for held in
             negative_entries.chain(holder.decide(key, LookupMode::Any, now).servable_response())
         {
@@ -193,7 +198,7 @@ impl Observers {
             version,
             until,
         } = delivery;
-        let group = &view.groups[cache.namespace];
+        let group = view.groups[cache.namespace].for_key(key);
         let tracked_writes = &mut self.tracked_writes[cache.namespace];
 
         tracked_writes.for_each_missed(key, version, group, |location, reader| {
@@ -322,9 +327,10 @@ impl Observers {
     }
 
     fn deactivate_if_settled(&mut self, view: &TrialView, id: TrackedWriteId) {
-        let readers = &self.tracked_writes[id.namespace][id.write].readers;
-        if readers.iter().all(|reader| reader.settled) {
-            self.tracked_writes[id.namespace].settle(id.write, &view.groups[id.namespace]);
+        let tracked = &self.tracked_writes[id.namespace][id.write];
+        if tracked.readers.iter().all(|reader| reader.settled) {
+            let group = view.groups[id.namespace].for_key(tracked.write.key);
+            self.tracked_writes[id.namespace].settle(id.write, group);
         }
     }
 

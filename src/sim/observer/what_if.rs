@@ -85,7 +85,7 @@ impl Observers {
 /// Checks a what-if read that just returned `version` against the oracle, without affecting
 /// metrics.
 fn check(view: &TrialView, query: &WhatIfQuery, version: Version) -> ReadCheck {
-    let group = &view.groups[query.namespace];
+    let group = view.groups[query.namespace].for_key(query.key);
     let now = view.context.now();
 
     match &group.commits.oracle {

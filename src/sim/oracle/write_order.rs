@@ -70,6 +70,11 @@ impl WriteOrder {
         discarded.copied().unwrap_or(Ordinal::from_version(version))
     }
 
+    /// Adds the order of `other`, which must be about other keys.
+    pub(crate) fn extend(&mut self, other: &WriteOrder) {
+        self.discarded.extend(&other.discarded);
+    }
+
     /// Creates the ordinal for a new version that replicas discard in favor of `superseding`.
     pub(super) fn ordinal_after(&self, superseding: Ordinal, version: Version) -> Ordinal {
         Ordinal {

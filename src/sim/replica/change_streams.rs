@@ -12,7 +12,7 @@ use crate::context::effect::Commit;
 use crate::event::id_slab::IdSlab;
 use crate::event::priority;
 use crate::event::{ChangeId, Event};
-use crate::group::ReplicaGroup;
+use crate::group::ReplicaGroups;
 use crate::request::Request;
 use crate::trial::streams::StreamLabel;
 
@@ -71,7 +71,12 @@ impl ChangeStreams {
     }
 
     /// Schedules a committed write for delivery to each downstream namespace.
-    pub(crate) fn send(&mut self, context: &mut Context, groups: &[ReplicaGroup], commit: &Commit) {
+    pub(crate) fn send(
+        &mut self,
+        context: &mut Context,
+        groups: &[ReplicaGroups],
+        commit: &Commit,
+    ) {
         let Commit {
             namespace: source,
             write,
@@ -110,7 +115,7 @@ impl ChangeStreams {
     /// `at` must never decrease between calls.
     fn ordered_lag(
         &mut self,
-        to: &ReplicaGroup,
+        to: &ReplicaGroups,
         distribution: &Dist<Duration>,
         at: Time,
     ) -> Duration {
@@ -149,7 +154,7 @@ impl ChangeStreams {
     }
 }
 
-/// Derives the RNG stream for the change that forwards `write` to replica group `to`.
-pub(crate) fn change_rng_stream(to: &ReplicaGroup, write: RngStream) -> RngStream {
+/// Derives the RNG stream for the change that forwards `write` to namespace `to`.
+pub(crate) fn change_rng_stream(to: &ReplicaGroups, write: RngStream) -> RngStream {
     to.stream.substream(write.bits())
 }

@@ -50,7 +50,7 @@ impl ReplicaHandler<'_, '_> {
         self.group.free_old_versions(tag.key, now);
 
         self.context
-            .record_step(self.group.index, tag.key, || StepKind::Committed {
+            .record_step(self.group.id.namespace, tag.key, || StepKind::Committed {
                 version,
             });
 

@@ -63,7 +63,7 @@ impl ReplicaGroup<'_> {
                 faults.departure_after_failures(endpoints, now, ready_at, self.keeps_connections());
         }
 
-        let outage = context.first_outage(self.index, sender, due_at);
+        let outage = context.first_outage(self.id, sender, due_at);
         let departs_at = match outage {
             None => Some(due_at),
             Some(_) if self.is_durable(outgoing, wait) => {
@@ -108,8 +108,7 @@ impl ReplicaGroup<'_> {
         let Some(faults) = &context.faults else {
             return Some(due_at);
         };
-        let disk_state =
-            |effect: &FaultEffect| effect.takes_down(location, self.index, &self.placement.at);
+        let disk_state = |effect: &FaultEffect| context.takes_down(effect, self.id, location);
 
         let departs_at = faults.after_pauses(due_at, |effect| disk_state(effect).is_some());
         let disk_loss = faults.next_start(context.now(), |effect| {

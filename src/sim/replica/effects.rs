@@ -74,7 +74,9 @@ impl ReplicaHandler<'_, '_> {
             }
             PolicyEffect::StartTimer { at, after, timer } => {
                 if let Some(repeating) = RepeatingTimer::from_policy_timer(timer) {
-                    self.context.budget.count_timer(self.group.index, repeating);
+                    self.context
+                        .budget
+                        .count_timer(self.group.id.namespace, repeating);
                 }
                 self.schedule(id, after, |hold| {
                     Event::AtMember(hold, at, Message::Timer(timer))
@@ -137,11 +139,11 @@ impl ReplicaHandler<'_, '_> {
         }
 
         self.context
-            .record_step(self.group.index, applied.key, || StepKind::Applied {
+            .record_step(self.group.id.namespace, applied.key, || StepKind::Applied {
                 replica: applied.replica,
                 stored_version: applied.held,
             });
         self.effects
-            .emit(Effect::Applied(self.group.index, applied));
+            .emit(Effect::Applied(self.group.id.namespace, applied));
     }
 }

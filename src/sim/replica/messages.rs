@@ -257,7 +257,7 @@ fn payload_value(message: Message, running: &RunningReplicaOp) -> Option<SentVal
         _ => running.replica_op.version_to_store(message)?.is_absent(),
     };
     Some(SentValue {
-        namespace: running.namespace,
+        namespace: running.group.namespace,
         key: running.replica_op.key,
         is_absent,
         thinning: running.thinning,

@@ -29,15 +29,16 @@ mod waiting;
 
 use std::ops::{Index, IndexMut};
 
-use edgelag_base::{Duration, NamespaceIx};
+use edgelag_base::Duration;
+use edgelag_model::quota::Quota;
 use edgelag_model::replication;
 use edgelag_model::replication::ReplicaOpKind;
 
 use crate::context::Context;
 use crate::context::effect::Effects;
-use crate::event::Event;
 use crate::event::hold::{Hold, ReplicaOpId};
 use crate::event::id_slab::IdSlab;
+use crate::event::{Event, GroupId};
 use crate::group::ReplicaGroup;
 use crate::meter::Meter;
 use crate::server::station::Stations;
@@ -45,9 +46,10 @@ use crate::session::operations::Operations;
 use computed_reads::ComputedReads;
 use running::RunningReplicaOp;
 
-/// Handles events for one namespace's replica group, borrowing all the simulation state it needs.
+/// Handles events for one replica group, borrowing all the simulation state it needs.
 pub(crate) struct ReplicaHandler<'w, 'a> {
     pub(crate) group: &'w mut ReplicaGroup<'a>,
+    pub(crate) quota: Option<&'w mut Quota>,
     pub(crate) replica_ops: &'w mut ReplicaOps,
     pub(crate) context: &'w mut Context<'a>,
     pub(crate) stations: &'w mut Stations<'a>,
@@ -110,8 +112,8 @@ pub(crate) struct ReplicaOps {
 
 impl ReplicaOps {
     #[inline]
-    pub(crate) fn namespace(&self, id: ReplicaOpId) -> NamespaceIx {
-        self[id].namespace
+    pub(crate) fn group(&self, id: ReplicaOpId) -> GroupId {
+        self[id].group
     }
 
     /// Returns whether any requester is still waiting for a result.

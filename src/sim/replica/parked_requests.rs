@@ -48,7 +48,7 @@ impl ReplicaHandler<'_, '_> {
                     continue;
                 }
                 self.stations
-                    .expect_burst(self.group.index, self.context.now());
+                    .expect_burst(self.group.id.namespace, self.context.now());
                 self.send_to_coordinator(hold.id());
             }
             self.release(hold);
@@ -59,7 +59,7 @@ impl ReplicaHandler<'_, '_> {
     pub(crate) fn fail_waiting(&mut self, location: LocationIx) {
         let mut holds = Vec::new();
         for (id, running) in self.replica_ops.running.iter_mut() {
-            if running.namespace != self.group.index || running.from != location {
+            if running.group != self.group.id || running.from != location {
                 continue;
             }
 

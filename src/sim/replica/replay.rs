@@ -39,7 +39,7 @@ impl ReplicaHandler<'_, '_> {
 
     fn trace_received(&mut self, write: ReceivedWrite) {
         self.context
-            .record_step(self.group.index, write.key, || StepKind::Received {
+            .record_step(self.group.id.namespace, write.key, || StepKind::Received {
                 replica: write.replica,
                 version: write.version,
             });
@@ -57,7 +57,7 @@ impl ReplicaHandler<'_, '_> {
         };
 
         let due_at = self.group.unapplied.push(write, replica_op, ready_at);
-        let event = Event::ReplayDue(self.group.index, write.replica);
+        let event = Event::ReplayDue(self.group.id, write.replica);
         self.context.schedule_at(due_at, priority::WRITE, event);
     }
 

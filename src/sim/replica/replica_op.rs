@@ -38,7 +38,8 @@ impl ReplicaHandler<'_, '_> {
             route = route.upgraded(strong);
         }
 
-        let mut running = RunningReplicaOp::new(read.requester, read.request, route, rank);
+        let mut running =
+            RunningReplicaOp::new(self.group.id, read.requester, read.request, route, rank);
         running.measured_at = read.measured_at;
         running.strong = read.strong;
         if let Some(op) = read.on_behalf_of
@@ -81,7 +82,7 @@ impl ReplicaHandler<'_, '_> {
     fn new_write(&mut self, requester: Requester, request: Request) -> RunningReplicaOp {
         let rank = self.next_rank();
         let route = self.group.route(ReplicaOpKind::Write, request);
-        RunningReplicaOp::new(requester, request, route, rank)
+        RunningReplicaOp::new(self.group.id, requester, request, route, rank)
     }
 
     fn next_rank(&mut self) -> u32 {
@@ -125,7 +126,7 @@ impl ReplicaHandler<'_, '_> {
             }
             Requester::Probe(_) => 0,
             Requester::Fetch(_) | Requester::Change(_) => {
-                self.context.weight_now(self.group.index, key)
+                self.context.weight_now(self.group.id.namespace, key)
             }
         }
     }
@@ -255,10 +256,12 @@ impl ReplicaHandler<'_, '_> {
         let now = self.context.now();
         let running = &mut self.replica_ops[id];
         let failure = match self.context.active_faults() {
-            Some(faults) if faults.injects_error(running.namespace, running.rng_stream) => {
+            Some(faults) if faults.injects_error(running.group.namespace, running.rng_stream) => {
                 Some(Failure::StoreError)
             }
-            _ => self.group.check_admission(self.context, running),
+            _ => self
+                .group
+                .check_admission(self.context, self.quota.as_deref_mut(), running),
         };
         if let Some(failure) = failure {
             self.reply(id, ReadResponse::failed(failure, now));

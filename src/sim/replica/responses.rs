@@ -82,7 +82,7 @@ impl ReplicaHandler<'_, '_> {
                 endpoints.to,
             )
             .stream(tag.rng_stream);
-        let delay = self.context.reply_delay(tag.namespace, endpoints, stream);
+        let delay = self.context.reply_delay(self.group.id, endpoints, stream);
 
         let Some(value) = value else {
             return delay;

@@ -1,12 +1,12 @@
 //! Per-request state for replica ops.
 
-use edgelag_base::{LocationIx, NamespaceIx, RngStream, Time, Version};
+use edgelag_base::{LocationIx, RngStream, Time, Version};
 use edgelag_model::cache::ReadResponse;
 use edgelag_model::replication::{ReplicaOp, ReplicaOpKind, Route, StrongRead};
 
 use crate::event::hold::Holds;
 use crate::event::priority;
-use crate::event::{OpId, Requester};
+use crate::event::{GroupId, OpId, Requester};
 use crate::event_queue::Priority;
 use crate::group::terms::Term;
 use crate::request::message::MessageTag;
@@ -19,7 +19,7 @@ use crate::session::tokens::TokenRequirement;
 pub(crate) struct RunningReplicaOp {
     /// Protocol state owned by the replication policy.
     pub(super) replica_op: ReplicaOp,
-    pub(super) namespace: NamespaceIx,
+    pub(super) group: GroupId,
     /// The requester's location.
     pub(super) from: LocationIx,
     /// The recipient of the result. The requester's ID is invalid once `has_result` is set.
@@ -63,6 +63,7 @@ impl RunningReplicaOp {
     /// Creates the state for a request that hasn't reached its coordinator yet.
     #[inline]
     pub(super) fn new(
+        group: GroupId,
         requester: Requester,
         request: Request,
         route: Route,
@@ -70,7 +71,7 @@ impl RunningReplicaOp {
     ) -> RunningReplicaOp {
         RunningReplicaOp {
             replica_op: route.replica_op(),
-            namespace: request.namespace,
+            group,
             from: request.from,
             requester,
             rank,
@@ -96,7 +97,7 @@ impl RunningReplicaOp {
     #[inline]
     pub(super) fn request(&self) -> Request {
         Request {
-            namespace: self.namespace,
+            namespace: self.group.namespace,
             from: self.from,
             key: self.replica_op.key,
             rng_stream: self.rng_stream,
@@ -108,7 +109,7 @@ impl RunningReplicaOp {
     /// Returns the tag that ties this op's messages to their key and request in traces.
     pub(super) fn message_tag(&self) -> MessageTag {
         MessageTag {
-            namespace: self.namespace,
+            namespace: self.group.namespace,
             key: self.replica_op.key,
             rng_stream: self.rng_stream,
             is_probe: self.is_probe,

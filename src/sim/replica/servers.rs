@@ -131,7 +131,7 @@ impl ReplicaHandler<'_, '_> {
                 self.context,
                 station,
                 task,
-                Job::Replica(self.group.index, job),
+                Job::Replica(self.group.id, job),
             );
             return;
         }
@@ -326,7 +326,7 @@ impl ReplicaHandler<'_, '_> {
             .spec
             .station(ServerRole::Replicas, task.work, location);
         self.stations.submit(self.context, station, task, || {
-            Job::Replica(self.group.index, job(self.replica_ops.hold(id)))
+            Job::Replica(self.group.id, job(self.replica_ops.hold(id)))
         })
     }
 
@@ -348,7 +348,7 @@ impl ReplicaHandler<'_, '_> {
             return 0;
         };
 
-        let namespace = self.group.index;
+        let namespace = self.group.id.namespace;
         let stream = self
             .group
             .stream
@@ -366,7 +366,10 @@ impl ReplicaHandler<'_, '_> {
                     thinning: 1,
                 },
             };
-            let job = Job::Replica(namespace, ReplicaJob::StoreMissed(write.at(replica), term));
+            let job = Job::Replica(
+                self.group.id,
+                ReplicaJob::StoreMissed(write.at(replica), term),
+            );
             self.stations
                 .submit_in_background(self.context, station, task, job);
         }

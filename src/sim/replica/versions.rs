@@ -3,7 +3,7 @@
 use edgelag_base::{Duration, Failure, Time, Version};
 use edgelag_model::case::Case;
 use edgelag_model::conflicts::UpdatesSpec;
-use edgelag_model::quota::QuotaRequest;
+use edgelag_model::quota::{Quota, QuotaRequest};
 use edgelag_model::replication::{ReplicaOp, ReplicaOpKind};
 
 use super::ReplicaHandler;
@@ -13,6 +13,7 @@ use crate::context::effect::Effect;
 use crate::event::Requester;
 use crate::event::hold::ReplicaOpId;
 use crate::group::ReplicaGroup;
+use crate::group::quota::try_charge;
 use crate::request::{NewValue, StartedWrite};
 use crate::trace::StepKind;
 use crate::trial::streams::StreamLabel;
@@ -23,8 +24,9 @@ impl ReplicaGroup<'_> {
     /// Returns the failure if the request is over quota, has too few available replicas, is fenced,
     /// or fails a compare-and-set.
     pub(super) fn check_admission(
-        &mut self,
+        &self,
         context: &mut Context,
+        quota: Option<&mut Quota>,
         running: &RunningReplicaOp,
     ) -> Option<Failure> {
         let now = context.now();
@@ -39,7 +41,10 @@ impl ReplicaGroup<'_> {
             ReplicaOpKind::Read => QuotaRequest::Read,
             ReplicaOpKind::Write => QuotaRequest::Write,
         };
-        if !running.is_probe && !self.try_charge_quota(context, running.request(), charge) {
+        if let Some(quota) = quota
+            && !running.is_probe
+            && !try_charge(quota, context, running.request(), charge)
+        {
             return Some(Failure::Throttled);
         }
 

@@ -4,6 +4,7 @@ use edgelag_base::{GarbageCollection, KeyId, NamespaceIx, Version};
 use edgelag_model::case::Case;
 
 use crate::counters::TrialResult;
+use crate::group::ReplicaGroups;
 use crate::group::commits::Oracle;
 use crate::oracle::Ledger;
 use crate::partitioned::by_location;
@@ -61,6 +62,7 @@ pub fn freed_commits(
     let ledgers = world
         .groups
         .iter()
+        .flat_map(ReplicaGroups::iter)
         .filter_map(|group| group.commits.live_ledger());
     Ok((!world.needs_rerun()).then(|| ledgers.map(Ledger::freed).sum()))
 }
@@ -102,13 +104,14 @@ pub fn final_versions(case: &Case, trial: u32) -> Result<Vec<FinalVersions>, Tri
     let mut world = World::new(&trial, OpScope::Everything);
     world.run(&|_| true)?;
 
-    let group = &world.groups[0];
-    let Oracle::Live(ledger) = &group.commits.oracle else {
-        unreachable!("a sequential trial has a live ledger")
-    };
-
+    let groups = &world.groups[0];
     let mut versions = Vec::new();
-    for key in (0..group.spec.catalog.count() as u32).map(KeyId) {
+    for key in (0..groups.spec.catalog.count() as u32).map(KeyId) {
+        let group = groups.for_key(key);
+        let Oracle::Live(ledger) = &group.commits.oracle else {
+            unreachable!("a sequential trial has a live ledger")
+        };
+
         let per_replica: Vec<Version> = group
             .placement
             .replicas()

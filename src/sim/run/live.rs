@@ -189,7 +189,7 @@ impl LiveTrial<'_> {
         location: LocationIx,
         key: KeyId,
     ) -> Version {
-        let group = &self.world.groups[namespace];
+        let group = self.world.groups[namespace].for_key(key);
         let nearest = &group.placement.nearest[location];
         let replica = nearest
             .iter()
@@ -207,7 +207,7 @@ impl LiveTrial<'_> {
         location: LocationIx,
         key: KeyId,
     ) -> (Version, Holder) {
-        let group = &self.world.groups[namespace];
+        let group = self.world.groups[namespace].for_key(key);
         for (tier, holder) in [
             (Tier::Local, Holder::LocalCache),
             (Tier::Edge, Holder::EdgeCache),

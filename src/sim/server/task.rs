@@ -6,7 +6,7 @@ use edgelag_model::replication::{Message, Participant};
 use edgelag_model::station::ServiceKind;
 
 use crate::event::hold::Hold;
-use crate::event::{FetchId, Waiter};
+use crate::event::{FetchId, GroupId, Waiter};
 use crate::event_queue::Priority;
 use crate::group::terms::Term;
 use crate::group::unapplied_writes::ReceivedWrite;
@@ -29,7 +29,7 @@ pub(crate) struct Task {
 #[derive(Debug)]
 pub(crate) enum Job {
     Cache(NamespaceIx, CacheJob),
-    Replica(NamespaceIx, ReplicaJob),
+    Replica(GroupId, ReplicaJob),
 }
 
 #[derive(Clone, Copy, Debug)]

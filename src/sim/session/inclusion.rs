@@ -16,6 +16,7 @@ use std::collections::{BTreeMap, BinaryHeap};
 use edgelag_base::{KeyId, Time, Version};
 use edgelag_model::replication::Replicas;
 
+use crate::group::ReplicaGroups;
 use crate::oracle::{ClientId, Guarantee, ViolatedGuarantees};
 use crate::session::history::{History, OpStatus, Record};
 
@@ -28,7 +29,7 @@ pub(super) const INCLUSION_GUARANTEES: [Guarantee; 2] =
 pub(super) fn check_by_inclusion(
     history: &History,
     record_indices: &[usize],
-    replicas: &mut Replicas,
+    groups: &mut ReplicaGroups,
     violations: &mut [ViolatedGuarantees],
 ) {
     let records = &history.records;
@@ -42,7 +43,8 @@ pub(super) fn check_by_inclusion(
         }
     }
 
-    for mut indices in by_client_and_key.into_values() {
+    for ((_, key), mut indices) in by_client_and_key {
+        let replicas = &mut groups.for_key_mut(key).replicas;
         indices.sort_by_key(|&index| records[index].started_at);
 
         let mut seen = SeenVersions::default();

@@ -8,7 +8,7 @@ use edgelag_model::workload::OpKind;
 
 use crate::context::effect::ReplicaRead;
 use crate::event::id_slab::IdSlab;
-use crate::event::{OpId, Requester};
+use crate::event::{GroupId, OpId, Requester};
 use crate::oracle::ClientId;
 use crate::request::Operation;
 use crate::request::record::{RequestRecords, WriteTags};
@@ -150,7 +150,8 @@ impl<'w> Operations<'w> {
         let token = self.trial.case.client_groups[client_group].token?;
 
         let required = if has_log && token.covers == TokenScope::Log {
-            RequiredState::Position(self.users?.position(self.user(read)?, read.namespace))
+            let group = GroupId::for_key(self.trial.case, read.namespace, read.key);
+            RequiredState::Position(self.users?.position(self.user(read)?, group))
         } else {
             RequiredState::Version(self.required_version(read)?)
         };

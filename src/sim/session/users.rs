@@ -8,6 +8,7 @@ use edgelag_model::case::{Case, ClientGroup, UserSessions};
 use edgelag_model::replication::LogPosition;
 use edgelag_model::workload::OpKind;
 
+use crate::event::GroupId;
 use crate::oracle::ClientId;
 use crate::session::history::Record;
 use crate::trial::arrival::Arrival;
@@ -34,8 +35,8 @@ pub(crate) struct Users {
     primary_after_write: Vec<Option<Duration>>,
     /// When each user's pin to the primary expires.
     primary_until: FxHashMap<ClientId, Time>,
-    /// The highest log position that each token holder has read or written, per namespace.
-    positions: FxHashMap<(ClientId, NamespaceIx), LogPosition>,
+    /// The highest log position that each token holder has read or written, per replica group.
+    positions: FxHashMap<(ClientId, GroupId), LogPosition>,
     /// The number of sessionless clients created so far. Each runs a single operation or flow.
     anonymous_counts: FxHashMap<AnonymousGroup, u32>,
 }
@@ -152,22 +153,14 @@ impl Users {
     }
 
     /// Returns the log position in the user's session token.
-    pub(crate) fn position(&self, client: ClientId, namespace: NamespaceIx) -> LogPosition {
-        let position = self.positions.get(&(client, namespace));
+    pub(crate) fn position(&self, client: ClientId, group: GroupId) -> LogPosition {
+        let position = self.positions.get(&(client, group));
         position.copied().unwrap_or(LogPosition::START)
     }
 
     /// Advances the user's session token to `position`. A token never moves backward.
-    pub(crate) fn advance(
-        &mut self,
-        client: ClientId,
-        namespace: NamespaceIx,
-        position: LogPosition,
-    ) {
-        let current = self
-            .positions
-            .entry((client, namespace))
-            .or_insert(position);
+    pub(crate) fn advance(&mut self, client: ClientId, group: GroupId, position: LogPosition) {
+        let current = self.positions.entry((client, group)).or_insert(position);
         *current = position.max(*current);
     }
 

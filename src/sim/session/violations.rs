@@ -2,7 +2,7 @@
 
 use edgelag_model::case::Case;
 
-use crate::group::ReplicaGroup;
+use crate::group::ReplicaGroups;
 use crate::meter::Meter;
 use crate::oracle::Guarantee;
 use crate::session::history::{History, OpStatus, Record};
@@ -14,7 +14,7 @@ use crate::trial::Trial;
 /// counts to `meters`.
 pub(crate) fn count_session_violations(
     trial: &Trial,
-    groups: &mut [ReplicaGroup],
+    groups: &mut [ReplicaGroups],
     meters: &mut [Meter],
     history: &History,
 ) {
@@ -26,8 +26,7 @@ pub(crate) fn count_session_violations(
     let mut violations = history.violations();
     for (namespace, indices) in history.by_namespace() {
         if !history.is_ordered(namespace) {
-            let replicas = &mut groups[namespace].replicas;
-            check_by_inclusion(history, &indices, replicas, &mut violations);
+            check_by_inclusion(history, &indices, &mut groups[namespace], &mut violations);
         }
     }
     let preconditions = Preconditions::from_history(history);

@@ -5,7 +5,8 @@ use edgelag_model::cache::Tier;
 use edgelag_model::faults::FaultEffect;
 
 use super::World;
-use crate::event::{FaultPhase, MembershipChange, Waiter};
+use crate::event::{FaultPhase, GroupId, MembershipChange, Waiter};
+use crate::group::ReplicaGroups;
 use crate::server::task::{CacheJob, Job};
 use crate::trace::StepKind;
 
@@ -30,8 +31,8 @@ impl World<'_> {
                 self.crash_servers(location, *caches_only);
             }
         }
-        for namespace in case.namespace_indices() {
-            self.replicas(namespace)
+        for group in self.group_ids() {
+            self.replicas(group)
                 .apply_fault(fault, occurrence.from, phase);
             self.route_effects();
         }
@@ -58,7 +59,9 @@ impl World<'_> {
 
             self.caches(namespace).crash(location, tiers);
             if is_unavailable {
-                self.replicas(namespace).fail_waiting(location);
+                for group in GroupId::all(self.context.trial.case, namespace) {
+                    self.replicas(group).fail_waiting(location);
+                }
                 self.context
                     .record_namespace_step(namespace, StepKind::Emptied { at: location });
             }
@@ -84,18 +87,18 @@ impl World<'_> {
         for job in aborted {
             match job {
                 Job::Cache(namespace, job) => self.caches(namespace).abort_job(job),
-                Job::Replica(namespace, job) => self.replicas(namespace).abort_job(job),
+                Job::Replica(group, job) => self.replicas(group).abort_job(job),
             }
         }
         self.route_effects();
         self.stations.resume_at(&mut self.context, location);
     }
 
-    pub(super) fn change_membership(&mut self, namespace: NamespaceIx, change: MembershipChange) {
-        self.replicas(namespace).apply_membership_change(change);
+    pub(super) fn change_membership(&mut self, group: GroupId, change: MembershipChange) {
+        self.replicas(group).apply_membership_change(change);
         self.route_effects();
 
-        self.observe(|observers, view| observers.on_faults_changed(view, namespace));
+        self.observe(|observers, view| observers.on_faults_changed(view, group.namespace));
         self.adapt_to_faults();
     }
 
@@ -103,8 +106,8 @@ impl World<'_> {
     pub(super) fn resume_connections(&mut self, fault: u16) {
         let case = self.context.trial.case;
         if let FaultEffect::Link { ends, .. } = &case.faults[usize::from(fault)].effect {
-            for namespace in case.namespace_indices() {
-                self.replicas(namespace).resume_connections(ends);
+            for group in self.group_ids() {
+                self.replicas(group).resume_connections(ends);
             }
         }
         self.adapt_to_faults();
@@ -113,26 +116,35 @@ impl World<'_> {
     /// Refreshes derived state after a fault or replica state change.
     fn adapt_to_faults(&mut self) {
         for namespace in self.context.trial.case.namespace_indices() {
-            self.groups[namespace].repair_reshaped_tree(&mut self.context);
-            self.replicas(namespace).update_log();
+            for id in GroupId::all(self.context.trial.case, namespace) {
+                self.groups[namespace][id.group].repair_reshaped_tree(&mut self.context);
+                self.replicas(id).update_log();
+            }
             self.record_health(namespace);
         }
         self.clients().redraw_all_hot_reads();
     }
 
-    /// Records the replica state that determines when a namespace has recovered.
+    /// Records the replica state that determines when all of a namespace's groups have recovered.
     fn record_health(&mut self, namespace: NamespaceIx) {
-        let group = &self.groups[namespace];
+        let groups = &self.groups[namespace];
         let Some(health) = &mut self.meters[namespace].counters.total.health else {
             return;
         };
 
+        let is_catching_up = groups
+            .iter()
+            .any(|group| group.membership.is_any_recovering());
+        let has_failed_over = groups
+            .iter()
+            .any(|group| group.leader() != group.initial_leader());
         let now = self.context.now();
-        health
-            .catching_up
-            .update(now, group.membership.is_any_recovering());
-        health
-            .failed_over
-            .update(now, group.leader() != group.spec.policy.initial_leader());
+        health.catching_up.update(now, is_catching_up);
+        health.failed_over.update(now, has_failed_over);
+    }
+
+    fn group_ids(&self) -> Vec<GroupId> {
+        let groups = self.groups.iter().flat_map(ReplicaGroups::iter);
+        groups.map(|group| group.id).collect()
     }
 }

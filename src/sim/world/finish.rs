@@ -3,6 +3,7 @@
 use super::World;
 use crate::counters::{Merge, TrialResult};
 use crate::faults::Faults;
+use crate::group::ReplicaGroups;
 use crate::meter::Meter;
 use crate::session::history::History;
 use crate::session::violations::count_session_violations;
@@ -38,11 +39,7 @@ impl World<'_> {
             .filter(|group| group.spec.conflicts.merges())
             .map(|group| group.index)
             .collect();
-        history.orders = self
-            .groups
-            .iter()
-            .map(|group| group.commits.write_order().cloned().unwrap_or_default())
-            .collect();
+        history.orders = self.groups.iter().map(ReplicaGroups::write_order).collect();
         let flows = &mut self.clients.flows;
         if let Some(log) = flows.log.take() {
             history.failed_flows = log.into_failed_flows(&flows.changes, &history.records);
@@ -58,8 +55,10 @@ impl World<'_> {
 
         let trial = self.context.trial;
         count_session_violations(trial, &mut self.groups, &mut self.meters, history);
-        for (meter, group) in self.meters.iter_mut().zip(&mut self.groups) {
-            meter.count_final_state(trial, group);
+        for (meter, groups) in self.meters.iter_mut().zip(&mut self.groups) {
+            for group in groups.iter_mut() {
+                meter.count_final_state(trial, group);
+            }
         }
         self.caches.count_contents(trial, &mut self.meters);
 

@@ -15,7 +15,7 @@ use crate::context::effect::Effects;
 use crate::event::priority;
 use crate::event_queue::Priority;
 use crate::faults::Faults;
-use crate::group::ReplicaGroup;
+use crate::group::ReplicaGroups;
 use crate::group::commits::retention::RetentionRules;
 use crate::meter::Meter;
 use crate::observer::Observers;
@@ -35,7 +35,7 @@ pub(crate) struct World<'a> {
     pub(crate) context: Context<'a>,
     pub(crate) clients: Clients,
     pub(crate) caches: Caches<'a>,
-    pub(crate) groups: Vec<ReplicaGroup<'a>>,
+    pub(crate) groups: Vec<ReplicaGroups<'a>>,
     pub(crate) replica_ops: ReplicaOps,
     change_streams: ChangeStreams,
     pub(crate) stations: Stations<'a>,
@@ -84,7 +84,7 @@ impl<'a> World<'a> {
         let retention = (scope == OpScope::Everything).then(|| RetentionRules::new(trial));
         let groups = case
             .namespace_indices()
-            .map(|index| ReplicaGroup::new(trial, index, retention))
+            .map(|index| ReplicaGroups::new(trial, index, retention))
             .collect();
 
         let mut world = World::idle(trial, scope, groups);
@@ -110,7 +110,7 @@ impl<'a> World<'a> {
     pub(crate) fn idle(
         trial: &'a Trial<'a>,
         scope: OpScope,
-        groups: Vec<ReplicaGroup<'a>>,
+        groups: Vec<ReplicaGroups<'a>>,
     ) -> World<'a> {
         let case = trial.case;
         let arrivals = ArrivalQueue::new(trial, Vec::new(), OpFilter::Scope(scope));
@@ -139,7 +139,7 @@ impl World<'_> {
         loop {
             let status = self.run_batch();
             if status == BatchStatus::Done {
-                for group in &mut self.groups {
+                for group in self.groups.iter_mut().flat_map(ReplicaGroups::iter_mut) {
                     group.check_final_versions();
                 }
             }
@@ -177,6 +177,7 @@ impl World<'_> {
     pub(crate) fn needs_rerun(&self) -> bool {
         self.groups
             .iter()
+            .flat_map(ReplicaGroups::iter)
             .any(|group| group.commits.has_freed_too_early())
             || self.meters.iter().any(|meter| meter.needs_freed_commit)
     }

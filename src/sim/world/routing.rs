@@ -1,6 +1,6 @@
 //! Dispatches events and effects to the subsystems that handle them.
 
-use edgelag_base::{Failure, NamespaceIx};
+use edgelag_base::{Failure, KeyId, NamespaceIx};
 use edgelag_model::cache::ReadResponse;
 
 use super::World;
@@ -8,7 +8,7 @@ use crate::cache::CacheHandler;
 use crate::client::ClientHandler;
 use crate::context::effect::{Commit, Effect};
 use crate::event::hold::Hold;
-use crate::event::{Event, Requester};
+use crate::event::{Event, GroupId, Requester};
 use crate::observer::{Observers, TrialView};
 use crate::oracle::ResponseSource;
 use crate::replica::ReplicaHandler;
@@ -44,15 +44,18 @@ impl<'a> World<'a> {
             stations: &mut self.stations,
             meter: &mut self.meters[namespace],
             effects: &mut self.effects,
-            group: &self.groups[namespace],
+            groups: &self.groups[namespace],
         }
     }
 
     #[inline(always)]
-    pub(super) fn replicas(&mut self, namespace: NamespaceIx) -> ReplicaHandler<'_, 'a> {
+    pub(super) fn replicas(&mut self, id: GroupId) -> ReplicaHandler<'_, 'a> {
+        let GroupId { namespace, group } = id;
+        let (group, quota) = self.groups[namespace].with_quota(group);
         ReplicaHandler {
             operations: self.clients.operations(self.context.trial),
-            group: &mut self.groups[namespace],
+            group,
+            quota,
             replica_ops: &mut self.replica_ops,
             context: &mut self.context,
             stations: &mut self.stations,
@@ -63,7 +66,12 @@ impl<'a> World<'a> {
 
     #[inline(always)]
     fn replicas_for(&mut self, replica_op: &Hold) -> ReplicaHandler<'_, 'a> {
-        self.replicas(self.replica_ops.namespace(replica_op.id()))
+        self.replicas(self.replica_ops.group(replica_op.id()))
+    }
+
+    #[inline(always)]
+    fn replicas_for_key(&mut self, namespace: NamespaceIx, key: KeyId) -> ReplicaHandler<'_, 'a> {
+        self.replicas(GroupId::for_key(self.context.trial.case, namespace, key))
     }
 
     /// Calls `notify` with a read-only view of the trial, then flushes the observers' output. Does
@@ -108,22 +116,22 @@ impl World<'_> {
                 self.observe(|observers, view| observers.handle_event(view, event));
             }
             Event::ComputedRead(id) => self.replica_ops.computed.deliver(id, &mut self.effects),
-            Event::ReplayDue(namespace, replica) => {
-                self.replicas(namespace).replay_due_writes(replica);
+            Event::ReplayDue(group, replica) => {
+                self.replicas(group).replay_due_writes(replica);
             }
             Event::ChangeDue(id) => {
                 let Change { request, version } = self.change_streams.get(id);
-                self.replicas(request.namespace)
+                self.replicas_for_key(request.namespace, request.key)
                     .write_change(id, request, version);
             }
             Event::ServiceDone(station, id) => {
                 match self.stations.end_service(&mut self.context, station, id) {
                     Some(Job::Cache(namespace, job)) => self.caches(namespace).finish_job(job),
-                    Some(Job::Replica(namespace, job)) => self.replicas(namespace).finish_job(job),
+                    Some(Job::Replica(group, job)) => self.replicas(group).finish_job(job),
                     None => {}
                 }
             }
-            Event::Membership(namespace, change) => self.change_membership(namespace, change),
+            Event::Membership(group, change) => self.change_membership(group, change),
             Event::Fault { occurrence, phase } => self.handle_fault_phase(occurrence, phase),
             Event::ConnectionsResume { fault } => self.resume_connections(fault),
         }
@@ -135,8 +143,13 @@ impl World<'_> {
         while let Some(effect) = self.effects.pop() {
             match effect {
                 Effect::ReadCache(op) => self.caches(self.clients.namespace_for(op)).read(op),
-                Effect::ReadReplicas(read) => self.replicas(read.request.namespace).read(read),
-                Effect::Write(op) => self.replicas(self.clients.namespace_for(op)).write(op),
+                Effect::ReadReplicas(read) => self
+                    .replicas_for_key(read.request.namespace, read.request.key)
+                    .read(read),
+                Effect::Write(op) => {
+                    let write = self.clients.operations(self.context.trial).get(op);
+                    self.replicas_for_key(write.namespace, write.key).write(op);
+                }
                 Effect::Probe(probe) => self.caches(probe.namespace).probe(probe),
 
                 Effect::FromReplicas(requester, result) => self.route_result(requester, result),
@@ -243,7 +256,12 @@ impl World<'_> {
                 .groups
                 .get_disjoint_mut([namespace.index(), to.index()])
                 .expect("no namespace is its own source");
-            receiver.expect_change(source, key, version, write.at);
+            receiver.for_key_mut(key).expect_change(
+                source.for_key_mut(key),
+                key,
+                version,
+                write.at,
+            );
 
             let mut change = Commit {
                 namespace: to,

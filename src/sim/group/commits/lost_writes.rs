@@ -168,7 +168,7 @@ impl ReplicaGroup<'_> {
                 at: context.now(),
             });
         }
-        context.record_step(self.index, key, || StepKind::RolledBack {
+        context.record_step(self.id.namespace, key, || StepKind::RolledBack {
             replica,
             stored_version: version,
             loss,
@@ -324,8 +324,8 @@ impl ReplicaGroup<'_> {
         };
 
         self.commits.lost_writes.for_each_commit(ledger, |key, at| {
-            if trial.case.measures_commit(self.index, at) {
-                counters.count_lost_write(at, trial.weight(self.index, key, at));
+            if trial.case.measures_commit(self.id.namespace, at) {
+                counters.count_lost_write(at, trial.weight(self.id.namespace, key, at));
             }
         });
 

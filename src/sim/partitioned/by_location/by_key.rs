@@ -129,7 +129,7 @@ impl ReadWorker<'_> {
             let namespace = case.client_groups[arrivals.client_group].namespace;
             let key = numbering.key_in(namespace, read.key_number);
 
-            let group = &self.world.groups[namespace];
+            let group = self.world.groups[namespace].for_key(key);
             let nearest = group.placement.nearest[arrivals.location][0];
             checksum ^=
                 self.world.meters[namespace].prefetch(key) ^ group.replicas.prefetch(nearest, key);

@@ -112,7 +112,7 @@ impl ReadWorker<'_> {
         let ReadRoute { cache, key, access } = route;
         let world = &mut self.world;
         let trial = world.context.trial;
-        let group = &world.groups[cache.namespace];
+        let group = world.groups[cache.namespace].for_key(key);
 
         let is_observed = world
             .observers
@@ -175,7 +175,7 @@ impl ReadWorker<'_> {
     ) {
         let ReadRoute { cache, key, access } = route;
         let context = &mut self.world.context;
-        let group = &self.world.groups[cache.namespace];
+        let group = self.world.groups[cache.namespace].for_key(key);
 
         let started_at = read.started_at(access);
         let checked_read = CheckedRead {

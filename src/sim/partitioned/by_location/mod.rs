@@ -18,7 +18,7 @@ use crate::client::replay::Replay;
 use crate::client::replayed_reads::ReplayedReads;
 use crate::client::selection::OpFilter;
 use crate::counters::TrialResult;
-use crate::group::ReplicaGroup;
+use crate::group::ReplicaGroups;
 use crate::group::write_log::{NamespaceLog, ScheduledEvent};
 use crate::meter::Meter;
 use crate::observer::{ObservedWrites, Observers, ServedSince};
@@ -190,7 +190,7 @@ impl<'a> ReadWorker<'a> {
         let groups = trial
             .case
             .namespace_indices()
-            .map(|index| ReplicaGroup::from_log(trial, index, &log.namespaces[index]))
+            .map(|index| ReplicaGroups::from_log(trial, index, &log.namespaces[index]))
             .collect();
         let mut world = World::idle(trial, OpScope::Reads, groups);
         world.observers = Observers::for_reads(trial, &log.observed_writes);

@@ -224,11 +224,11 @@ impl ReplicaGroup<'_> {
         let writes = self
             .writes_to_replay(replica, &missed)
             .into_iter()
-            .map(|write| context.trial.stratum_size(self.index, write.key));
+            .map(|write| context.trial.stratum_size(self.id.namespace, write.key));
         let transfer = self.spec.catch_up.transfer_time(writes.sum());
 
         let send_ends_at = now + (transit.held + transfer);
-        let outage = context.first_outage(self.index, self.placement.at[source], send_ends_at);
+        let outage = context.first_outage(self.id, self.placement.at[source], send_ends_at);
         Some(CatchUpResponse {
             arrives_at: outage.unwrap_or(now + (transit.delay + transfer)),
             term: self.replica_term(source),
@@ -381,7 +381,7 @@ impl ReplicaHandler<'_, '_> {
 
         let recovered_at = self.group.membership[replica].reconnected_at();
         self.replica_ops.running.iter().any(|(_, running)| {
-            running.namespace == self.group.index
+            running.group == self.group.id
                 && running.replica_op.kind == ReplicaOpKind::Write
                 && running.replica_op.started_at < recovered_at
         })

@@ -148,7 +148,7 @@ impl ReplicaGroup<'_> {
             replica,
             old_primary,
         };
-        context.record_namespace_step(self.index, promoted);
+        context.record_group_step(self.id, promoted);
         Some(replica)
     }
 

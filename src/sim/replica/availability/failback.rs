@@ -46,7 +46,7 @@ impl ReplicaHandler<'_, '_> {
 
     fn leader_has_requests_in_flight(&mut self) -> bool {
         self.replica_ops.running.iter_mut().any(|(_, running)| {
-            running.namespace == self.group.index
+            running.group == self.group.id
                 && !running.is_probe
                 && running.is_accepted
                 && !running.has_result

@@ -110,7 +110,7 @@ impl ReplicaHandler<'_, '_> {
     /// Records a replica state change if any key in the namespace is being traced.
     pub(super) fn record_change(&mut self, replica: ReplicaIx, change: ReplicaChange) {
         self.context
-            .record_namespace_step(self.group.index, StepKind::Changed { replica, change });
+            .record_group_step(self.group.id, StepKind::Changed { replica, change });
     }
 }
 
@@ -124,7 +124,7 @@ impl ReplicaGroup<'_> {
     ) {
         context.note_transient(Transient::Timer, context.now()..context.now() + delay);
 
-        let event = Event::Membership(self.index, change);
+        let event = Event::Membership(self.id, change);
         context.schedule_after(delay, priority::WRITE, event);
     }
 }

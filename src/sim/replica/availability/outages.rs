@@ -33,7 +33,7 @@ impl ReplicaHandler<'_, '_> {
                 }
             }
             FaultEffect::Replicas { namespaces, at, .. } => {
-                if namespaces.contains(&self.group.index) {
+                if namespaces.contains(&self.group.id.namespace) {
                     match self.group.spec.restart_after {
                         // An always-on fault models a permanent condition, so no restart clears it.
                         Some(delay) if !matches!(fault.schedule, FaultSchedule::Always) => {

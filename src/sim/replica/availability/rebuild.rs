@@ -34,7 +34,7 @@ impl ReplicaGroup<'_> {
         } else {
             context
                 .budget
-                .count_timer(self.index, RepeatingTimer::Rebuild);
+                .count_timer(self.id.namespace, RepeatingTimer::Rebuild);
             let retry = MembershipChange::CopiesData { replica, loss };
             self.schedule_change(context, RETRY_INTERVAL, retry);
         }
@@ -60,7 +60,9 @@ impl ReplicaGroup<'_> {
         }
 
         // Stop retrying when traffic ends, or the trial might never terminate.
-        if has_surviving_copy && context.now() < context.trial.case.traffic_times(self.index).end {
+        if has_surviving_copy
+            && context.now() < context.trial.case.traffic_times(self.id.namespace).end
+        {
             None
         } else {
             Some(Duration::ZERO)
