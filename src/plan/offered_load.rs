@@ -221,7 +221,7 @@ pub fn max_machine_rate(
             .sum(),
     };
 
-    let sharding = case.stations[station].sharding;
+    let sharding = &case.stations[station].sharding;
     match sharding.balance {
         Balance::Even | Balance::Ranked => {
             rate * imbalance(case, station, clients, kind) / f64::from(sharding.machines)

@@ -308,6 +308,7 @@ impl ExecutionConstraints {
             catch_up: _,
             // `for_environment` covers stations and capacities.
             stations: _,
+            sharding: _,
             limited_tiers: _,
             // These fields never change once the first operation starts.
             standby: _,

@@ -126,6 +126,7 @@ impl DelayEstimator<'_> {
             price: _,
             has_assumed_capacity: _,
             has_faults: _,
+            sharding: _,
             groups: _,
         } = namespace;
 

@@ -11,6 +11,7 @@ use crate::conflicts::{ConflictsSpec, UpdatesSpec};
 use crate::price::{CostItem, Price};
 use crate::quota::QuotaSpec;
 use crate::replication::{CatchUp, Placement, Policy};
+use crate::station::Sharding;
 use crate::workload::Keys;
 
 /// A set of keys that share a placement, replication policy, and cache tiers.
@@ -24,6 +25,8 @@ pub struct Namespace {
     pub placement: Placement,
     /// The replication policy, which controls how writes propagate and reads are served.
     pub policy: Policy,
+    /// How each replica's keys are split across its machines, indexed by replica.
+    pub sharding: Vec<Sharding>,
     /// The replica groups that the keys are divided into.
     pub groups: GroupLayout,
     /// The in-process cache settings, if any.
@@ -81,6 +84,11 @@ impl Namespace {
     /// Returns true if any cache tier is configured.
     pub fn has_caches(&self) -> bool {
         self.local.is_some() || self.edge.is_some() || self.upper.is_some()
+    }
+
+    /// Returns the number of machines per replica.
+    pub fn machines(&self) -> u32 {
+        self.sharding[0].machines
     }
 
     /// Iterates over the replica and upper cache locations. May yield duplicates.

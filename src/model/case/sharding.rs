@@ -1,46 +1,48 @@
-//! Estimates load skew across a replica's machines from the workload's key distribution.
+//! Shards a namespace's replicas, and classifies the load skew across their machines.
 
-use edgelag_base::{KeyId, NamespaceIx, Time};
+use edgelag_base::{NamespaceIx, RngStream};
 
 use crate::case::{Case, ClientGroup, ClientGroupKeys};
+use crate::replication::KeyLayout;
 use crate::station::{Balance, Sharding};
 use crate::workload::{OpKind, Popularity, PopularitySpec};
 
 impl Sharding {
-    /// Shards each replica of a namespace across `machines` machines. The count must be nonzero.
-    pub fn new<P>(case: &Case<P>, index: NamespaceIx, machines: u32) -> Sharding {
+    /// Shards each replica of a namespace across `machines` machines, which must be nonzero. The
+    /// result is indexed by replica.
+    pub fn for_replicas<P>(case: &Case<P>, index: NamespaceIx, machines: u32) -> Vec<Sharding> {
+        let namespace = &case.namespaces[index];
+        let replicas = &namespace.placement.at;
         if machines == 1 {
-            return Sharding::ONE_MACHINE;
+            return vec![Sharding::ONE_MACHINE; replicas.len()];
         }
 
-        let balance = Balance::new(case, index, machines);
-        let collision = dominant_popularity(case, index)
-            .filter(|popularity| balance != Balance::Even && is_ranked(popularity))
-            .and_then(|popularity| choose_collision(popularity, machines));
-        Sharding {
-            machines,
-            balance,
-            collision,
-        }
-    }
+        let hash = RngStream::for_trial(0, 0).named("machines");
+        let hashes: Vec<RngStream> = match namespace.placement.layout {
+            KeyLayout::Shards => vec![hash],
+            KeyLayout::Ranges => replicas
+                .iter()
+                .map(|&at| hash.named(&case.locations[at].name))
+                .collect(),
+        };
+        let popularity = dominant_popularity(case, index).unwrap_or(namespace.catalog.popularity());
+        let mut shardings = Sharding::unlucky(popularity, machines, &hashes);
 
-    /// Estimates the max-to-mean ratio of request rates across machines. Returns 1 if the busiest
-    /// machine is unknown.
-    pub fn imbalance(self, popularity: &Popularity) -> f64 {
-        if self.balance != Balance::Ranked {
-            return 1.0;
+        let imbalances = shardings
+            .iter()
+            .map(|sharding| sharding.imbalance(popularity));
+        let balance = Balance::new(case, index, imbalances.fold(1.0, f64::max));
+        for sharding in &mut shardings {
+            sharding.balance = balance;
         }
-        popularity.mean_over_requests(|keys, _| self.relative_load(keys, &(0..1)))
+        shardings.into_iter().cycle().take(replicas.len()).collect()
     }
 }
 
 impl Balance {
-    fn new<P>(case: &Case<P>, index: NamespaceIx, machines: u32) -> Balance {
-        /// With at least this many keys per machine, one extra key adds negligible load skew.
-        const MANY_KEYS: usize = 100;
-        /// The equivalent of `MANY_KEYS` when a replica serves an arbitrary subset of the keys.
-        /// It's far higher because the skew then shrinks only as 1/√n for n keys per machine.
-        const MANY_KEYS_IN_SUBSET: usize = 10_000;
+    /// `imbalance` is the busiest machine's load relative to the mean, if every replica served every key.
+    fn new<P>(case: &Case<P>, index: NamespaceIx, imbalance: f64) -> Balance {
+        const MAX_EVEN_IMBALANCE: f64 = 1.01;
 
         let namespace = &case.namespaces[index];
         let targets_specific_keys = |clients: &ClientGroup| {
@@ -56,11 +58,6 @@ impl Balance {
         let uses_subsets = namespace.policy.is_sharded(&namespace.placement)
             || steps.any(|step| step.key.keys_per_item > 1)
             || key_overrides(case, index).any(|keys| keys.home.is_some());
-        let min_keys_per_machine = if uses_subsets {
-            MANY_KEYS_IN_SUBSET
-        } else {
-            MANY_KEYS
-        };
         let is_uniform = popularities(case, index).all(|popularity| {
             matches!(
                 popularity.spec(),
@@ -68,7 +65,7 @@ impl Balance {
             )
         });
 
-        if is_uniform && namespace.catalog.count() >= min_keys_per_machine * machines as usize {
+        if is_uniform && imbalance <= MAX_EVEN_IMBALANCE {
             Balance::Even
         } else if uses_subsets || key_overrides(case, index).any(|keys| keys.order.is_some()) {
             Balance::Scattered
@@ -110,71 +107,5 @@ fn is_ranked(popularity: &Popularity) -> bool {
         PopularitySpec::Uniform | PopularitySpec::Zipf(_) => true,
         PopularitySpec::HotSpot { keys, operations } => operations >= keys,
         PopularitySpec::Latest { .. } => false,
-    }
-}
-
-fn request_fraction(popularity: &Popularity, key: u32) -> f64 {
-    popularity.fraction(KeyId(key), Time::ZERO)
-}
-
-/// Picks the key that brings machine 0 closest to its expected load under random hashing: the
-/// hottest key plus an even split of the rest. Returns `None` if no key helps.
-///
-/// With Zipf 1 and 12 machines, round-robin placement falls 6% short, and the seventh most popular
-/// key fills the gap. `popularity` must be ranked.
-fn choose_collision(popularity: &Popularity, machines: u32) -> Option<KeyId> {
-    let round_robin = Sharding {
-        machines,
-        balance: Balance::Ranked,
-        collision: None,
-    };
-    let hottest = request_fraction(popularity, 0);
-    let expected = hottest + (1.0 - hottest) / f64::from(machines);
-    let shortfall = expected - round_robin.imbalance(popularity) / f64::from(machines);
-
-    // Keys in a bucket are about equally popular. Of any two neighbors, one isn't on machine 0 yet.
-    let candidates = popularity
-        .bucket_starts()
-        .into_iter()
-        .flat_map(|start| [start, start + 1])
-        .filter(|&key| key < popularity.count() && !key.is_multiple_of(machines));
-    let error = |key: u32| (request_fraction(popularity, key) - shortfall).abs();
-    candidates
-        .min_by(|&a, &b| error(a).total_cmp(&error(b)))
-        .filter(|&key| error(key) < shortfall)
-        .map(KeyId)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn busiest_machine_gets_expected_load_under_hashing() {
-        const KEYS: u32 = 50_000;
-
-        for exponent in [0.3, 0.7, 0.9, 1.0, 1.2, 2.0] {
-            let popularity = PopularitySpec::Zipf(exponent).for_key_count(KEYS).unwrap();
-            for machines in [2, 3, 5, 12, 48, 200] {
-                let sharding = Sharding {
-                    machines,
-                    balance: Balance::Ranked,
-                    collision: choose_collision(&popularity, machines),
-                };
-                let mut loads = vec![0.0; machines as usize];
-                for key in 0..KEYS {
-                    loads[sharding.machine_for(KeyId(key)) as usize] +=
-                        request_fraction(&popularity, key);
-                }
-
-                let hottest = request_fraction(&popularity, 0);
-                let ratio = loads[0] / (hottest + (1.0 - hottest) / f64::from(machines));
-                assert!(
-                    (ratio - 1.0).abs() < 0.025,
-                    "Zipf {exponent}, {machines} machines: {ratio}"
-                );
-                assert!(loads.iter().all(|&load| load <= loads[0]));
-            }
-        }
     }
 }

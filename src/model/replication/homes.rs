@@ -1,36 +1,61 @@
 //! Assigns keys to replicas when the replication factor is lower than the replica count.
 
-use edgelag_base::{KeyId, ReplicaIx};
+use rand::RngExt;
 
-/// The replicas that store a key, as a contiguous range on a ring. On a ring of 5, for example, 3
-/// homes starting at position 3 are replicas 3, 4, and 0.
+use edgelag_base::{KeyId, ReplicaIx, RngStream};
+
+use super::placement::{KeyLayout, Placement};
+use super::replica_set::ReplicaSet;
+
+/// The replicas that store a key.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct HomeReplicas {
-    /// The ring position where the range starts.
-    first: u16,
-    count: u16,
+    members: Members,
     /// The ring consists of replicas `0..ring_size`.
     ring_size: u16,
+}
+
+#[derive(Clone, Copy, Debug)]
+enum Members {
+    /// A contiguous range on the ring. On a ring of 5, for example, 3 homes starting at position 3
+    /// are replicas 3, 4, and 0.
+    Consecutive {
+        first: u16,
+        count: u16,
+    },
+    Arbitrary(ReplicaSet),
 }
 
 impl HomeReplicas {
     /// Selects the first `count` replicas, regardless of key.
     pub(super) const fn first(count: u16) -> HomeReplicas {
         HomeReplicas {
-            first: 0,
-            count,
+            members: Members::Consecutive { first: 0, count },
             ring_size: count,
         }
     }
 
-    /// Selects `count` consecutive replicas for `key`. Start positions are assigned round-robin to
-    /// spread keys evenly.
-    pub(super) const fn on_ring(key: KeyId, count: u16, ring_size: u16) -> HomeReplicas {
-        HomeReplicas {
-            first: (key.0 % ring_size as u32) as u16,
-            count,
-            ring_size,
-        }
+    /// Selects `count` of the placement's replicas for `key`.
+    ///
+    /// Shards take consecutive replicas, with start positions assigned round-robin. Ranges take any,
+    /// as they do with many tokens per node, and need the replicas to fit in a [`ReplicaSet`].
+    pub(super) fn on_ring(key: KeyId, count: u16, placement: &Placement) -> HomeReplicas {
+        let ring_size = placement.count();
+        let members = match placement.layout {
+            KeyLayout::Shards => {
+                let first = (key.0 % u32::from(ring_size)) as u16;
+                Members::Consecutive { first, count }
+            }
+            KeyLayout::Ranges => {
+                let mut rng = RngStream::for_trial(0, key.0).rng();
+                let mut homes = ReplicaSet::EMPTY;
+                while homes.count() < count {
+                    homes.insert(ReplicaIx(rng.random_range(0..ring_size)));
+                }
+                Members::Arbitrary(homes)
+            }
+        };
+        HomeReplicas { members, ring_size }
     }
 
     /// Returns the number of replicas on the ring, including those that don't store the key.
@@ -41,14 +66,18 @@ impl HomeReplicas {
     /// Returns whether `replica` stores the key.
     #[inline]
     pub(super) const fn contains(self, replica: ReplicaIx) -> bool {
-        let ReplicaIx(position) = replica;
-        let offset = if position >= self.first {
-            position - self.first
-        } else {
-            position + self.ring_size - self.first
+        let (first, count) = match self.members {
+            Members::Consecutive { first, count } => (first, count),
+            Members::Arbitrary(homes) => return homes.contains(replica),
         };
 
-        position < self.ring_size && offset < self.count
+        let ReplicaIx(position) = replica;
+        let offset = if position >= first {
+            position - first
+        } else {
+            position + self.ring_size - first
+        };
+        position < self.ring_size && offset < count
     }
 
     /// Iterates over the home replicas in ascending order. Partitioned and sequential execution

@@ -86,7 +86,7 @@ pub use lags::{LagStep, ReplicaLagSpec, ReplicaLags};
 pub use log::{Log, LogPosition, LogTarget};
 pub use merged_states::{MergingWrite, ReplacedWrites};
 pub use multi_primary::{MultiPrimary, MultiPrimarySpec};
-pub use placement::Placement;
+pub use placement::{KeyLayout, Placement};
 pub use policy::{Policy, PolicyKind, PolicyNames, ReplicationSpec};
 pub use primary_backup::{AckPoint, BackupMode, PrimaryBackup, PrimaryBackupSpec, ReadFrom};
 pub use quorum::{Coordinator, Quorum, QuorumScope, QuorumSizes, QuorumSpec, majority};

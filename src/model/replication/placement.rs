@@ -1,11 +1,27 @@
 //! Replica placement, and each location's view of replica distance, health, and leadership.
 
 use rand::RngExt;
+use schemars::JsonSchema;
+use serde::Deserialize;
 
 use edgelag_base::{LocationIx, ReplicaIx, RngStream, Time};
 
 /// RNG substream label for breaking ties between equidistant replicas.
 const TIE_BREAK_LABEL: u64 = 0x71E5;
+
+/// Where the other copies of a machine's keys are.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum KeyLayout {
+    /// A machine shares all of its keys with one machine in each other replica, as in Redis Cluster
+    /// and MongoDB. If it fails, those machines take all of its load.
+    #[default]
+    Shards,
+    /// The other copies of a machine's keys are spread over all machines, as in Cassandra and
+    /// CockroachDB, and so is its load if it fails. With a quorum's `n` below the number of replicas,
+    /// a key's copies are on any `n` of them.
+    Ranges,
+}
 
 /// A namespace's replica locations, plus the per-location state used to route requests to them.
 #[derive(Clone, Debug)]
@@ -13,6 +29,7 @@ pub struct Placement {
     /// Each replica's location. If a location hosts several replicas, each entry is a node (a
     /// sub-location) within it.
     pub at: Vec<LocationIx>,
+    pub layout: KeyLayout,
     /// Like `at`, but with each node resolved to its enclosing location.
     locations: Vec<LocationIx>,
     /// Each location's replica preference order, sorted by distance and then by name. During a
@@ -64,6 +81,7 @@ impl Placement {
         Placement {
             locations: at.clone(),
             at,
+            layout: KeyLayout::default(),
             nearest,
             ranks,
             has_ties,
@@ -79,6 +97,12 @@ impl Placement {
     pub fn with_nodes(mut self, enclosing: impl Fn(LocationIx) -> LocationIx) -> Placement {
         self.locations = self.at.iter().copied().map(enclosing).collect();
         self
+    }
+
+    /// Sets where the copies of each key are.
+    #[must_use]
+    pub fn with_layout(self, layout: KeyLayout) -> Placement {
+        Placement { layout, ..self }
     }
 
     /// Demotes the replicas matching `is_avoided`, so that `location` uses them only as a last

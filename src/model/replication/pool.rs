@@ -53,7 +53,7 @@ impl ReplicaPool {
     #[inline]
     pub(super) fn homes(&self, key: KeyId, placement: &Placement) -> HomeReplicas {
         if self.has_ring {
-            HomeReplicas::on_ring(key, self.n, placement.count())
+            HomeReplicas::on_ring(key, self.n, placement)
         } else {
             HomeReplicas::first(self.n)
         }

@@ -33,7 +33,7 @@ impl Policy {
             ReplicationScope::Everywhere | ReplicationScope::Sloppy(_) => true,
             ReplicationScope::Except(excluded) => !excluded.contains(replica),
             ReplicationScope::Ring(count) => {
-                HomeReplicas::on_ring(key, *count, placement.count()).contains(replica)
+                HomeReplicas::on_ring(key, *count, placement).contains(replica)
             }
             ReplicationScope::AtHome(homes) => homes.replica_for(key) == replica,
         }

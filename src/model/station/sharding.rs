@@ -1,24 +1,26 @@
 //! Shards a replica's keys across machines. Each machine has its own queue, so the hottest shard is
 //! the bottleneck.
 //!
-//! Keys are spread evenly, approximating consistent hashing with many virtual nodes. With 4
-//! machines, keys 0–3 each land on a different machine, as do keys 4–7. That would always keep the
-//! hottest keys apart, which a hash doesn't do, so one key may then move to the hottest key's
-//! machine (see [`Sharding::collision`]).
+//! Keys are hashed, which is less even than dealing them out: 1,000 keys on 50 machines put about 31
+//! on the fullest. Machines are numbered by their load, so machine 0 is the busiest.
 
 use std::ops::Range;
+use std::sync::Arc;
 
-use edgelag_base::KeyId;
+use itertools::Itertools;
+
+use edgelag_base::{KeyId, RngStream, Time};
+
+use crate::workload::Popularity;
 
 /// How a station's keys are split across machines.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Debug)]
 pub struct Sharding {
     /// Number of machines (at least 1).
     pub machines: u32,
     pub balance: Balance,
-    /// A key that moves to machine 0, so that the hottest key's machine gets its expected load
-    /// under random hashing.
-    pub collision: Option<KeyId>,
+    /// `None` if there is one machine.
+    assignment: Option<Arc<Assignment>>,
 }
 
 /// The load skew across machines, as predicted from the configuration.
@@ -26,8 +28,7 @@ pub struct Sharding {
 pub enum Balance {
     /// Load is uniform to within about 1%.
     Even,
-    /// Key IDs follow popularity rank, so machine 0 is the busiest and load tends to decrease from
-    /// there.
+    /// Machine 0 is the busiest, and load decreases from there.
     Ranked,
     /// Hot keys can land on any machine, so finding the busiest one takes a full simulation.
     Scattered,
@@ -37,97 +38,310 @@ impl Sharding {
     pub const ONE_MACHINE: Sharding = Sharding {
         machines: 1,
         balance: Balance::Even,
-        collision: None,
+        assignment: None,
     };
+
+    /// Shards keys across `machines` machines once per hash in `hashes`, with the luck of a bad day:
+    /// of many salts, the one whose busiest machine is at the 90th percentile.
+    pub(crate) fn unlucky(
+        popularity: &Popularity,
+        machines: u32,
+        hashes: &[RngStream],
+    ) -> Vec<Sharding> {
+        const SALTS: u64 = 100;
+        const UNLUCKY_RANK: usize = 89;
+
+        let buckets = Bucket::list(popularity);
+        let deciding = Bucket::head(&buckets, machines, Accuracy::CHOICE);
+        let highest_load = |salt: u64| {
+            let counts = hashes
+                .iter()
+                .map(|hash| count_keys(hash.substream(salt), machines, deciding));
+            counts
+                .flat_map(|counts| loads(deciding, &counts, machines))
+                .fold(0.0, f64::max)
+        };
+        let mut salts = (0..SALTS)
+            .map(|salt| (highest_load(salt), salt))
+            .collect_vec();
+        salts.sort_by(|(a, _), (b, _)| a.total_cmp(b));
+        let (_, salt) = salts[UNLUCKY_RANK];
+
+        let counted = Bucket::head(&buckets, machines, Accuracy::LOAD);
+        let shard = |hash: &RngStream| Sharding {
+            machines,
+            balance: Balance::Ranked,
+            assignment: Some(Arc::new(Assignment::new(
+                hash.substream(salt),
+                machines,
+                counted,
+            ))),
+        };
+        hashes.iter().map(shard).collect()
+    }
 
     /// Returns the zero-based index of the machine that owns `key`.
     #[inline]
-    pub fn machine_for(self, key: KeyId) -> u32 {
-        /// Fibonacci hashing multiplier.
-        const GOLDEN_RATIO: u64 = 0x9e37_79b9_7f4a_7c15;
-
-        if self.machines == 1 || self.collision == Some(key) {
-            return 0;
+    pub fn machine_for(&self, key: KeyId) -> u32 {
+        match &self.assignment {
+            Some(assignment) => {
+                assignment.machine_by_slot[slot_for(assignment.hash, key.0, self.machines)]
+            }
+            None => 0,
         }
-        if self.balance == Balance::Ranked {
-            return key.0 % self.machines;
-        }
-
-        // Rotate each block of keys to avoid stride aliasing. Otherwise, a replica that holds only
-        // even keys could leave half its machines idle.
-        let machines = u64::from(self.machines);
-        let hash = u64::from(key.0 / self.machines).wrapping_mul(GOLDEN_RATIO) >> 32;
-        let rotation = (hash * machines) >> 32;
-        ((u64::from(key.0) + rotation) % machines) as u32
     }
 
     /// Returns the fraction of `keys` owned by `machines`, normalized so that an even split is 1.
     ///
     /// Both ranges must be nonempty. Always returns 1 unless the balance is [`Balance::Ranked`].
     #[inline]
-    pub fn relative_load(self, keys: &Range<u32>, machines: &Range<u32>) -> f64 {
+    pub fn relative_load(&self, keys: &Range<u32>, machines: &Range<u32>) -> f64 {
+        let (Some(assignment), Balance::Ranked) = (&self.assignment, self.balance) else {
+            return 1.0;
+        };
+
+        let even_fraction = machines.len() as f64 / f64::from(self.machines);
+        let owned_keys = if keys.len() == 1 {
+            f64::from(machines.contains(&self.machine_for(KeyId(keys.start))))
+        } else {
+            assignment.keys_below(keys.end, machines) - assignment.keys_below(keys.start, machines)
+        };
+        owned_keys / keys.len() as f64 / even_fraction
+    }
+
+    /// Estimates the max-to-mean ratio of request rates across machines. Returns 1 if the busiest
+    /// machine is unknown.
+    pub fn imbalance(&self, popularity: &Popularity) -> f64 {
         if self.balance != Balance::Ranked {
             return 1.0;
         }
 
-        let count = machines.end - machines.start;
-        let owned_keys_below = |key: u32| {
-            key / self.machines * count
-                + (key % self.machines)
-                    .saturating_sub(machines.start)
-                    .min(count)
-        };
-        let mut owned_keys = owned_keys_below(keys.end) - owned_keys_below(keys.start);
-        if let Some(KeyId(moved)) = self.collision
-            && keys.contains(&moved)
-        {
-            owned_keys += u32::from(machines.contains(&0));
-            owned_keys -= u32::from(machines.contains(&(moved % self.machines)));
+        let (mut on_busiest, mut total) = (0.0, 0.0);
+        for Bucket { keys, per_key } in Bucket::list(popularity) {
+            let fraction = per_key * keys.len() as f64;
+            on_busiest += fraction * self.relative_load(&keys, &(0..1));
+            total += fraction;
+        }
+        on_busiest / total
+    }
+}
+
+/// One hash of keys to machines, with a count of where it puts the keys that matter for the load.
+#[derive(Debug)]
+struct Assignment {
+    hash: RngStream,
+    /// Renumbers the hash's slots by their load.
+    machine_by_slot: Vec<u32>,
+    /// Ascending key IDs, starting with 0.
+    boundaries: Vec<u32>,
+    /// `totals[b][m]` is how many keys below `boundaries[b]` are on machines below `m`.
+    totals: Vec<Vec<u32>>,
+}
+
+impl Assignment {
+    fn new(hash: RngStream, machines: u32, buckets: &[Bucket]) -> Assignment {
+        let counts = count_keys(hash, machines, buckets);
+        let loads = loads(buckets, &counts, machines);
+        let mut slots = (0..machines as usize).collect_vec();
+        slots.sort_by(|&a, &b| loads[b].total_cmp(&loads[a]));
+
+        let mut machine_by_slot = vec![0; slots.len()];
+        for (machine, &slot) in (0..).zip(&slots) {
+            machine_by_slot[slot] = machine;
         }
 
-        let fraction = f64::from(owned_keys) / f64::from(keys.end - keys.start);
-        fraction * f64::from(self.machines) / f64::from(count)
+        let mut row = vec![0; slots.len() + 1];
+        let mut totals = vec![row.clone()];
+        for counts in &counts {
+            let mut keys = 0;
+            for (total, &slot) in row[1..].iter_mut().zip(&slots) {
+                keys += counts[slot];
+                *total += keys;
+            }
+            totals.push(row.clone());
+        }
+
+        let ends = buckets.iter().map(|bucket| bucket.keys.end);
+        Assignment {
+            hash,
+            machine_by_slot,
+            boundaries: [0].into_iter().chain(ends).collect(),
+            totals,
+        }
     }
+
+    /// Returns how many keys below `key` are on `machines`. Interpolates between the boundaries, and
+    /// assumes an even split past the last one.
+    fn keys_below(&self, key: u32, machines: &Range<u32>) -> f64 {
+        let total_at = |boundary: usize| {
+            let totals = &self.totals[boundary];
+            f64::from(totals[machines.end as usize] - totals[machines.start as usize])
+        };
+
+        let below = self.boundaries.partition_point(|&start| start <= key) - 1;
+        let start = self.boundaries[below];
+        let fraction = match self.boundaries.get(below + 1) {
+            Some(end) => (total_at(below + 1) - total_at(below)) / f64::from(end - start),
+            None => machines.len() as f64 / self.machine_by_slot.len() as f64,
+        };
+        total_at(below) + fraction * f64::from(key - start)
+    }
+}
+
+/// Consecutive keys that are about equally popular.
+struct Bucket {
+    keys: Range<u32>,
+    /// The fraction of requests that go to each key.
+    per_key: f64,
+}
+
+/// Limits how many keys are hashed for a purpose.
+#[derive(Clone, Copy)]
+struct Accuracy {
+    /// The standard deviation that the other keys may add to a machine's load, relative to the mean.
+    tolerance: f64,
+    max_keys: u32,
+}
+
+impl Accuracy {
+    /// For comparing salts, which hashes the keys many times.
+    const CHOICE: Accuracy = Accuracy {
+        tolerance: 0.02,
+        max_keys: 1 << 18,
+    };
+    /// For the load under the chosen salt.
+    const LOAD: Accuracy = Accuracy {
+        tolerance: 0.003,
+        max_keys: 1 << 24,
+    };
+}
+
+impl Bucket {
+    /// Divides all keys into buckets, in order.
+    fn list(popularity: &Popularity) -> Vec<Bucket> {
+        /// A bucket that starts at key k holds about k divided by this many keys.
+        const RESOLUTION: u32 = 16;
+
+        let count = popularity.count();
+        let next = |&start: &u32| start.checked_add((start / RESOLUTION).max(1));
+        let starts = std::iter::successors(Some(0), next).take_while(|&start| start < count);
+        let boundaries = starts
+            .chain(popularity.bucket_starts())
+            .chain([count])
+            .sorted()
+            .dedup();
+
+        let bucket = |(start, end): (u32, u32)| Bucket {
+            keys: start..end,
+            per_key: popularity.fraction(KeyId(u32::midpoint(start, end - 1)), Time::ZERO),
+        };
+        boundaries.tuple_windows().map(bucket).collect()
+    }
+
+    /// Drops the last `buckets`, as far as any hash spreads their requests evenly enough.
+    fn head(buckets: &[Bucket], machines: u32, accuracy: Accuracy) -> &[Bucket] {
+        let mut variance = 0.0;
+        let last_needed = buckets.iter().rposition(|Bucket { keys, per_key }| {
+            variance += f64::from(machines) * keys.len() as f64 * per_key * per_key;
+            variance > accuracy.tolerance * accuracy.tolerance
+        });
+
+        let affordable = buckets.partition_point(|bucket| bucket.keys.end <= accuracy.max_keys);
+        &buckets[..last_needed.map_or(0, |last| last + 1).min(affordable)]
+    }
+}
+
+#[inline]
+fn slot_for(hash: RngStream, key: u32, machines: u32) -> usize {
+    let bits = hash.substream(key.into()).bits() >> 32;
+    ((bits * u64::from(machines)) >> 32) as usize
+}
+
+/// Counts the keys in each slot, indexed by bucket and then by slot.
+fn count_keys(hash: RngStream, machines: u32, buckets: &[Bucket]) -> Vec<Vec<u32>> {
+    let count = |bucket: &Bucket| {
+        let mut counts = vec![0; machines as usize];
+        for key in bucket.keys.clone() {
+            counts[slot_for(hash, key, machines)] += 1;
+        }
+        counts
+    };
+    buckets.iter().map(count).collect()
+}
+
+/// Returns the fraction of requests that each slot gets from `buckets`.
+fn loads(buckets: &[Bucket], counts: &[Vec<u32>], machines: u32) -> Vec<f64> {
+    let mut loads = vec![0.0; machines as usize];
+    for (bucket, counts) in buckets.iter().zip(counts) {
+        for (load, &keys) in loads.iter_mut().zip(counts) {
+            *load += bucket.per_key * f64::from(keys);
+        }
+    }
+    loads
 }
 
 #[cfg(test)]
 mod tests {
+    use rand::RngExt;
+
     use super::*;
+    use crate::workload::PopularitySpec;
+
+    fn shard(popularity: &Popularity, machines: u32) -> Sharding {
+        Sharding::unlucky(popularity, machines, &[RngStream::for_trial(0, 0)]).remove(0)
+    }
+
+    /// Adds up every key's requests, relative to an even split.
+    fn exact_loads(
+        popularity: &Popularity,
+        machines: u32,
+        mut machine_for: impl FnMut(KeyId) -> u32,
+    ) -> Vec<f64> {
+        let mut loads = vec![0.0; machines as usize];
+        for key in (0..popularity.count()).map(KeyId) {
+            loads[machine_for(key) as usize] +=
+                f64::from(machines) * popularity.fraction(key, Time::ZERO);
+        }
+        loads
+    }
 
     #[test]
-    fn relative_load_matches_brute_force_count() {
-        let sharding = Sharding {
-            machines: 7,
-            balance: Balance::Ranked,
-            collision: Some(KeyId(3)),
-        };
-        for keys in [0..1, 3..5, 5..30, 13..100] {
-            for machines in [0..1, 2..4, 4..7] {
-                let owned_keys = keys
-                    .clone()
-                    .filter(|&key| machines.contains(&sharding.machine_for(KeyId(key))));
-                let expected =
-                    7.0 * owned_keys.count() as f64 / (keys.len() * machines.len()) as f64;
-                assert!((sharding.relative_load(&keys, &machines) - expected).abs() < 1e-12);
+    fn predicted_load_matches_a_count_of_every_key() {
+        for (exponent, keys) in [(0.0, 1_000), (0.0, 200_000), (0.5, 50_000), (1.0, 50_000)] {
+            let popularity = PopularitySpec::Zipf(exponent).for_key_count(keys).unwrap();
+            for machines in [2, 5, 48, 200] {
+                let sharding = shard(&popularity, machines);
+                let loads = exact_loads(&popularity, machines, |key| sharding.machine_for(key));
+
+                let busiest = loads.iter().copied().fold(0.0, f64::max);
+                let context = format!("{keys} keys, Zipf {exponent}, {machines} machines");
+                assert!(loads[0] > 0.99 * busiest, "{context}");
+                assert!(
+                    (sharding.imbalance(&popularity) / loads[0] - 1.0).abs() < 0.01,
+                    "{context}"
+                );
             }
         }
     }
 
     #[test]
-    fn strided_keys_spread_evenly() {
-        let sharding = Sharding {
-            machines: 6,
-            balance: Balance::Even,
-            collision: None,
-        };
-        for stride in 1..=12 {
-            let mut counts = [0; 6];
-            for nth in 0..6_000 {
-                counts[sharding.machine_for(KeyId(nth * stride)) as usize] += 1;
+    fn busiest_machine_is_at_the_90th_percentile_of_random_assignments() {
+        const ASSIGNMENTS: usize = 400;
+
+        let mut rng = RngStream::for_trial(1, 0).rng();
+        for (exponent, keys, machines) in [(0.0, 1_000, 50), (0.9, 2_000, 4), (1.2, 500, 12)] {
+            let popularity = PopularitySpec::Zipf(exponent).for_key_count(keys).unwrap();
+            let chosen = shard(&popularity, machines).imbalance(&popularity);
+
+            let mut luckier = 0;
+            for _ in 0..ASSIGNMENTS {
+                let loads = exact_loads(&popularity, machines, |_| rng.random_range(0..machines));
+                luckier += usize::from(loads.iter().all(|&load| load <= chosen * 1.0001));
             }
+            let percentile = luckier as f64 / ASSIGNMENTS as f64;
             assert!(
-                counts.iter().all(|count| (950..1_050).contains(count)),
-                "{stride}: {counts:?}"
+                (0.8..0.98).contains(&percentile),
+                "Zipf {exponent}: {percentile}"
             );
         }
     }

@@ -167,7 +167,6 @@ impl<'a> NamespaceContext<'a> {
             catalog,
             placement,
             policy,
-            groups: GroupLayout::default(),
             local,
             edge,
             upper,
@@ -175,6 +174,8 @@ impl<'a> NamespaceContext<'a> {
             change_stream,
             // Filled in by `set_stations` and `Case::divide_capacities` on the finished case.
             stations: Vec::new(),
+            sharding: Vec::new(),
+            groups: GroupLayout::default(),
             limited_tiers: Vec::new(),
             // Filled in by `link_namespaces`, which needs every namespace and client group.
             receivers: Vec::new(),
@@ -278,6 +279,12 @@ impl<'a> NamespaceContext<'a> {
             self.distance(from, a) == self.distance(from, b)
         })
         .with_nodes(|at| enclosing_location(self.locations, at))
+        .with_layout(
+            self.file
+                .namespace_at(self.index)
+                .layout
+                .unwrap_or_default(),
+        )
     }
 
     /// Builds the upper tier from the cache locations in `at`, assigning every location to its

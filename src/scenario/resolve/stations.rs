@@ -186,12 +186,16 @@ pub(super) fn set_stations(
             .value()
             .copied()
             .unwrap_or(1);
-        let sharding = Sharding::new(case, index, machines);
+        let sharding = Sharding::for_replicas(case, index, machines);
+        let replicas = &case.namespaces[index].placement.at;
         for station in &mut builder.stations[first_station..] {
-            if station.owner == StationOwner::Namespace(index, ServerRole::Replicas) {
-                station.sharding = sharding;
+            if station.owner == StationOwner::Namespace(index, ServerRole::Replicas)
+                && let Some(replica) = replicas.iter().position(|&at| at == station.at)
+            {
+                station.sharding = sharding[replica].clone();
             }
         }
+        case.namespaces[index].sharding = sharding;
     }
     case.stations = builder.stations;
 }

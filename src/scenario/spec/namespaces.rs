@@ -10,7 +10,7 @@ use edgelag_model::case::{SystemLimits, Token};
 use edgelag_model::conflicts::{ConflictsSpec, UpdatesSpec};
 use edgelag_model::price::PriceSpec;
 use edgelag_model::quota::QuotaSpec;
-use edgelag_model::replication::{CatchUp, ReplicationSpec};
+use edgelag_model::replication::{CatchUp, KeyLayout, ReplicationSpec};
 use edgelag_model::station::{ServiceKind, ServiceSpec, ServiceTable, ServiceTimes};
 use edgelag_model::workload::Keys;
 
@@ -46,6 +46,8 @@ pub(crate) struct NamespaceSpec {
     /// each with its own queue. Model a 12-node cluster with replication factor 3 as 3 replicas of
     /// 4 machines. Requires `concurrency`.
     pub(crate) machines: Option<Spanned<u32>>,
+    /// Where the other copies of a machine's keys are; default `shards`.
+    pub(crate) layout: Option<KeyLayout>,
     /// Whether the system can shard keys across `machines`; default true. Presets such as
     /// PostgreSQL and etcd set it to false.
     pub(crate) shardable: Option<bool>,

@@ -452,7 +452,7 @@ impl Station<'_> {
     /// request across the machines that own its stratum (the key range it represents).
     #[inline]
     fn stratum_weight(&self, weight_key: SampleWeightKey, at: Time, requests: u64) -> LoadWeight {
-        let sharding = self.spec.sharding;
+        let sharding = &self.spec.sharding;
         if self.sampled.is_none() || sharding.balance == Balance::Even {
             return self.machine_weight(sharding.machine_for(weight_key.key), requests);
         }

@@ -127,15 +127,15 @@ impl UnmodeledQueue {
 
 /// The service and queueing capacity of a [`Resource`].
 #[derive(Clone, Copy, Debug)]
-pub struct QueueSize {
-    pub sharding: Sharding,
+pub struct QueueSize<'a> {
+    pub sharding: &'a Sharding,
     /// The maximum number of requests in service per machine.
     pub concurrency: f64,
     /// The maximum queue length per machine, or `None` if unbounded.
     pub slots: Option<u32>,
 }
 
-impl QueueSize {
+impl QueueSize<'_> {
     pub fn total_concurrency(self) -> f64 {
         self.concurrency * f64::from(self.sharding.machines)
     }
@@ -548,24 +548,26 @@ impl Case {
         self.namespaces[index].quota?.rate_for(limit)
     }
 
-    pub fn queue_size(&self, resource: Resource) -> QueueSize {
+    pub fn queue_size(&self, resource: Resource) -> QueueSize<'_> {
+        static ONE_MACHINE: Sharding = Sharding::ONE_MACHINE;
+
         match resource {
             Resource::Servers(station) => QueueSize {
-                sharding: self.stations[station].sharding,
+                sharding: &self.stations[station].sharding,
                 concurrency: self.stations[station]
                     .concurrency
                     .map_or(f64::INFINITY, f64::from),
                 slots: self.stations[station].queue,
             },
             Resource::Link(_) => QueueSize {
-                sharding: Sharding::ONE_MACHINE,
+                sharding: &ONE_MACHINE,
                 concurrency: 1.0,
                 slots: None,
             },
             // Model the quota as a loss system (no queue) whose server count is the burst size.
             // This gives an upper bound on rejections.
             Resource::Quota(index, limit) => QueueSize {
-                sharding: Sharding::ONE_MACHINE,
+                sharding: &ONE_MACHINE,
                 concurrency: self
                     .rate_limit(index, limit)
                     .map_or(f64::INFINITY, RateLimit::burst),

@@ -102,11 +102,12 @@ impl Quorum {
         placement: &Placement,
         find_location: FindLocation,
     ) -> Result<Quorum, ConfigError> {
+        let spec = &spec.for_placement(placement);
         let replica_count = placement.count();
         spec.check_sloppy(replica_count)?;
         let n = spec.resolve_n(placement)?;
         // Check the `ReplicaSet` capacity first, because each region is stored in one.
-        spec.check_replica_count(replica_count)?;
+        spec.check_replica_count(n, placement)?;
 
         let regions = if spec.is_regional() {
             Some(Regions::new(spec, placement, find_location)?)

@@ -9,7 +9,7 @@ use super::hints::HintsSpec;
 use crate::hedge_delay::HedgeAfter;
 use crate::replication::config::ConfigError;
 use crate::replication::gossip_schedule::GossipScheduleSpec;
-use crate::replication::placement::Placement;
+use crate::replication::placement::{KeyLayout, Placement};
 use crate::replication::replica_set::ReplicaSet;
 
 /// Leaderless quorum replication with configurable N, R, and W.
@@ -18,7 +18,8 @@ use crate::replication::replica_set::ReplicaSet;
 pub struct QuorumSpec {
     /// N, the number of replicas that store each key; default all. If there are more than N
     /// replicas, they form a ring and each key is stored on N consecutive ones: the first key
-    /// starts at the first replica, the second key at the second, and so on. With `sloppy`, the
+    /// starts at the first replica, the second key at the second, and so on. With
+    /// `layout = "ranges"`, each key is stored on any N. With `sloppy`, the
     /// first N replicas store every key, and the rest stand in for replicas that are down.
     pub n: Option<u16>,
     /// R, the number of responses required to complete a read; 1 to N. By default a majority of N,
@@ -130,6 +131,21 @@ pub(crate) enum ReadRepair {
 }
 
 impl QuorumSpec {
+    /// Drops a regional `scope` if some of the nodes in the only region store each key, since every
+    /// copy then counts.
+    pub(super) fn for_placement(&self, placement: &Placement) -> QuorumSpec {
+        let location = placement.enclosing_location(ReplicaIx(0));
+        let is_one_region = self.regions.is_none()
+            && placement.replicas_at(location).count() == usize::from(placement.count());
+        let is_ring = !self.sloppy && self.n.is_some_and(|n| n < placement.count());
+
+        let mut spec = self.clone();
+        if is_one_region && is_ring {
+            spec.scope = QuorumScope::All;
+        }
+        spec
+    }
+
     /// Rejects sloppy quorum settings that no value of `n` can fix. Call this before validating
     /// `n`, so that the error doesn't wrongly suggest changing it.
     pub(super) fn check_sloppy(&self, replica_count: u16) -> Result<(), ConfigError> {
@@ -206,8 +222,14 @@ impl QuorumSpec {
     }
 
     /// Enforces the [`ReplicaSet`] capacity limit if any enabled option uses replica sets.
-    pub(super) fn check_replica_count(&self, replica_count: u16) -> Result<(), ConfigError> {
-        let needs_sets = self.read_repair != ReadRepair::None
+    pub(super) fn check_replica_count(
+        &self,
+        n: u16,
+        placement: &Placement,
+    ) -> Result<(), ConfigError> {
+        let replica_count = placement.count();
+        let needs_sets = (placement.layout == KeyLayout::Ranges && n < replica_count)
+            || self.read_repair != ReadRepair::None
             || self.sloppy
             || self.hints.is_some()
             || self.hedge.is_some()
@@ -215,8 +237,8 @@ impl QuorumSpec {
 
         if needs_sets && replica_count > ReplicaSet::CAPACITY {
             let problem = format!(
-                "read repair, hints, hedged reads, regions and sloppy quorums support at most {} \
-                 replicas",
+                "read repair, hints, hedged reads, regions, ranges and sloppy quorums support at most \
+                 {} replicas",
                 ReplicaSet::CAPACITY
             );
             return Err(ConfigError::new("n", problem));

@@ -40,7 +40,7 @@ pub(super) use shadow::Service;
 pub(super) struct SampledQueue<'a> {
     trial: &'a Trial<'a>,
     resource: Resource,
-    size: QueueSize,
+    size: QueueSize<'a>,
     /// Sorted by load, busiest first.
     groups: Vec<MachineGroup>,
     mix: ServiceMix<'a>,
