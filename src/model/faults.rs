@@ -255,6 +255,8 @@ pub enum FaultEffect {
         added: Duration,
         /// Service time multiplier, at least 1.
         factor: f64,
+        /// Limits the slowdown to this many machines of each replica. `added` is then zero.
+        machines: Option<u32>,
     },
     /// Injects clock skew and drift.
     Clock {
@@ -285,6 +287,8 @@ pub enum FaultEffect {
         at: Vec<LocationIx>,
         /// Whether the replicas keep their data.
         disk: DiskState,
+        /// Limits the outage to this many machines of each replica.
+        machines: Option<u32>,
     },
 }
 
@@ -298,6 +302,29 @@ impl FaultEffect {
                 ..
             } | FaultEffect::Replicas { .. }
         )
+    }
+
+    /// Returns how many machines of each replica the fault hits, or `None` if it isn't limited to
+    /// some. It hits the busiest ones, which have the lowest numbers.
+    pub fn machines(&self) -> Option<u32> {
+        match *self {
+            FaultEffect::Replicas { machines, .. } | FaultEffect::Slow { machines, .. } => machines,
+            FaultEffect::Link { .. }
+            | FaultEffect::Site { .. }
+            | FaultEffect::Clock { .. }
+            | FaultEffect::StoreErrors { .. }
+            | FaultEffect::ChangeStreams { .. } => None,
+        }
+    }
+
+    /// Like [`FaultEffect::machines`], but `None` unless the fault hits `namespace`'s replica at
+    /// `location`.
+    pub fn machines_at(&self, namespace: NamespaceIx, location: LocationIx) -> Option<u32> {
+        let is_hit = match self {
+            FaultEffect::Slow { at, .. } => at.contains(&location),
+            other => other.takes_down(location, namespace, &[location]).is_some(),
+        };
+        self.machines().filter(|_| is_hit)
     }
 
     /// Returns whether the fault makes replicas lose their data.
@@ -314,8 +341,9 @@ impl FaultEffect {
         }
     }
 
-    /// Returns the disk state of `namespace`'s replica at `location` if this fault takes it down,
-    /// or `None` otherwise. `placement` lists all of the namespace's replica locations.
+    /// Returns the disk state of `namespace`'s replica at `location` if this fault takes down any
+    /// of its machines, or `None` otherwise. `placement` lists all of the namespace's replica
+    /// locations.
     pub fn takes_down(
         &self,
         location: LocationIx,
@@ -336,6 +364,7 @@ impl FaultEffect {
                 namespaces,
                 at,
                 disk,
+                machines: _,
             } => {
                 let is_down = namespaces.contains(&namespace)
                     && at.contains(&location)

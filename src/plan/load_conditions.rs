@@ -10,6 +10,7 @@ use std::ops::Range;
 use edgelag_base::{Duration, LocationIx, NamespaceIx, Time};
 use edgelag_model::case::{Case, IncidentKind, IncidentTiming, Namespace, TrafficStream};
 use edgelag_model::faults::{Fault, FaultEffect, FaultSchedule, SiteClients};
+use edgelag_model::replication::KeyLayout;
 
 use crate::offered_load::{OfferedLoad, OfferedLoads, estimate_loads};
 
@@ -33,6 +34,21 @@ pub(crate) struct LoadCondition {
     pub(crate) case: Case,
     /// Locations that are down and therefore carry no load.
     down: Vec<LocationIx>,
+    /// The loads without the fault, and the fraction of every machine's keys that it spares. `None`
+    /// if some machine feels its full effect.
+    spared: Option<(Vec<OfferedLoad>, f64)>,
+}
+
+impl LoadCondition {
+    fn loads(&self) -> OfferedLoads {
+        let mut loads = estimate_loads(&self.case);
+        if let Some((normal_loads, fraction)) = &self.spared {
+            for (load, normal) in loads.stations.iter_mut().zip(normal_loads) {
+                *load = load.blended_with(*normal, *fraction);
+            }
+        }
+        loads
+    }
 }
 
 /// Yields a case's load conditions. The iterator is lazy because each condition clones the case.
@@ -52,6 +68,7 @@ fn load_conditions(case: &Case) -> impl Iterator<Item = LoadCondition> {
         when: busy.when,
         case: at_time(case, Some(busy.time)),
         down: Vec::new(),
+        spared: None,
     });
     let fault_conditions = fault_times
         .into_iter()
@@ -175,9 +192,11 @@ fn triggers_failover(case: &Case, fault: &Fault) -> bool {
     takes_down && fault.detection_time < max_duration
 }
 
-/// Reroutes traffic as if every node had detected `fault`. The leader stays the same, since the
-/// election winner can't be predicted.
+/// Reroutes traffic as if every node had detected `fault`. A sole leader stays the same, since
+/// the election winner can't be predicted.
 pub(crate) fn during_fault(mut case: Case, fault: &Fault) -> LoadCondition {
+    let spared =
+        spared_fraction(&case, fault).map(|fraction| (estimate_loads(&case).stations, fraction));
     for position in 0..case.namespaces.len() {
         let namespace = NamespaceIx::from_position(position);
         avoid_down_replicas(&mut case, namespace, &fault.effect);
@@ -187,8 +206,29 @@ pub(crate) fn during_fault(mut case: Case, fault: &Fault) -> LoadCondition {
     LoadCondition {
         when: format!("during `fault.{}`", fault.name),
         down: case.fault_locations(fault),
+        spared,
         case,
     }
+}
+
+/// Returns the fraction of each surviving machine's keys that have no copy on a failed one, or `None`
+/// if a machine can share all of its keys with one.
+fn spared_fraction(case: &Case, fault: &Fault) -> Option<f64> {
+    let failed = fault.effect.machines()?;
+    let FaultEffect::Replicas { namespaces, .. } = &fault.effect else {
+        return None;
+    };
+
+    let mut spared: f64 = 1.0;
+    for namespace in namespaces.iter().map(|&index| &case.namespaces[index]) {
+        match namespace.placement.layout {
+            KeyLayout::Shards => return None,
+            KeyLayout::Ranges => {
+                spared = spared.min(1.0 - f64::from(failed) / f64::from(namespace.machines()));
+            }
+        }
+    }
+    Some(spared)
 }
 
 /// Reorders each location's replica preferences to favor live replicas.
@@ -299,8 +339,9 @@ pub fn highest_loads(case: &Case, mean: &OfferedLoads) -> PeakLoads {
             .collect(),
     };
 
-    for LoadCondition { when, case, down } in load_conditions(case) {
-        let loads = estimate_loads(&case);
+    for condition in load_conditions(case) {
+        let loads = condition.loads();
+        let LoadCondition { when, down, .. } = condition;
 
         for (position, load) in loads.stations.into_iter().enumerate() {
             let highest = &mut highest.stations[position];
@@ -389,8 +430,8 @@ pub(crate) fn has_predictable_load(case: &Case) -> bool {
 /// Returns true if every machine is known to keep up even with every read hedged. A hedge storm
 /// then can't sustain itself.
 pub fn has_capacity_for_hedges(case: &Case) -> bool {
-    let keeps_up = |case: &Case, down: &[LocationIx]| {
-        let loads = estimate_loads(case).stations;
+    let keeps_up = |loads: OfferedLoads, down: &[LocationIx]| {
+        let loads = loads.stations;
         case.limited_stations().all(|(station, servers)| {
             down.contains(&case.stations[station].at)
                 || loads[station].uncached + loads[station].hedges < f64::from(servers)
@@ -400,6 +441,6 @@ pub fn has_capacity_for_hedges(case: &Case) -> bool {
     let hedges = |namespace: &Namespace| namespace.policy.hedges_by_quantile();
     !case.namespaces.iter().any(hedges)
         || (has_predictable_load(case)
-            && keeps_up(case, &[])
-            && load_conditions(case).all(|condition| keeps_up(&condition.case, &condition.down)))
+            && keeps_up(estimate_loads(case), &[])
+            && load_conditions(case).all(|condition| keeps_up(condition.loads(), &condition.down)))
 }

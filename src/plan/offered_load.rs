@@ -40,6 +40,18 @@ impl OfferedLoad {
     pub fn lower_bound(self) -> f64 {
         self.uncached + self.misses.max(self.hits)
     }
+
+    /// Returns the load if `fraction` of the keys, from 0 to 1, cause the `other` load instead.
+    pub(crate) fn blended_with(self, other: OfferedLoad, fraction: f64) -> OfferedLoad {
+        let blend = |own: f64, other: f64| own + fraction * (other - own);
+        OfferedLoad {
+            uncached: blend(self.uncached, other.uncached),
+            misses: blend(self.misses, other.misses),
+            hits: blend(self.hits, other.hits),
+            cold: blend(self.cold, other.cold),
+            hedges: blend(self.hedges, other.hedges),
+        }
+    }
 }
 
 /// The offered load on every station and link in a case.

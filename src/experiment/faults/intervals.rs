@@ -1,5 +1,6 @@
 //! Extracts fault intervals from trial results and labels them for display.
 
+use edgelag_base::words::pluralize;
 use edgelag_base::{Duration, LocationIx, NamespaceIx};
 use edgelag_model::case::{Case, Namespace};
 use edgelag_model::faults::{Fault, FaultEffect, FaultKind};
@@ -32,8 +33,15 @@ const ANY_LOCATION: &str = "any";
 /// Describes a fault's location and effect in a short label, such as `FRA down`.
 pub fn fault_label(case: &Case, fault: &Fault, namespace: &Namespace) -> String {
     let location = format_fault_location(case, fault, namespace);
+    let location = match fault.effect.machines() {
+        Some(count) => format!("{} in {location}", pluralize(count, "machine")),
+        None => location,
+    };
     match fault.kind {
-        FaultKind::ReplicaDown if affects_all_replicas(case, fault, namespace) => {
+        FaultKind::ReplicaDown
+            if fault.effect.machines().is_none()
+                && affects_all_replicas(case, fault, namespace) =>
+        {
             "all replicas down".to_owned()
         }
         FaultKind::ReplicaDown | FaultKind::SiteDown | FaultKind::LinkDown => {

@@ -24,7 +24,7 @@ use edgelag_stats::{
 use super::MAX_BATCHES;
 use super::phases::Phases;
 use super::recovery::is_isolated;
-use crate::trials::{CaseTrials, fraction_by_trial};
+use crate::trials::{CaseTrials, fraction_by_trial, per_trial};
 
 /// Service is down while the fraction of failed or stalled requests exceeds its baseline by more
 /// than this margin, or is within this margin of 100%.
@@ -50,6 +50,9 @@ pub struct Outage {
     pub combined: Downtime,
     /// Whether a permanent fault's errors remain after every failover and restart.
     pub is_permanent: bool,
+    /// The fraction of the keys that were down, from 0 to 1. The downtimes are those of the cohort of
+    /// keys that was down the longest.
+    pub key_fraction: f64,
     /// The start time of the earliest incident.
     pub(crate) start: Time,
     /// The index of the last episode that this outage spans.
@@ -90,11 +93,119 @@ pub(crate) fn outages(
     namespace: NamespaceIx,
     op: OpKind,
 ) -> Vec<Outage> {
-    let case = trials.case;
-    let by_location = series_by_location(trials, namespace, op);
-    if by_location.iter().all(|(_, series)| is_silent(series)) {
+    let locations = trials.case.locations.len();
+    let counters = trials.namespace_counters(namespace.index());
+    let health = counters
+        .iter()
+        .filter_map(|counters| counters.health.as_deref());
+    let series: Vec<&[RequestSeries]> = health
+        .map(|health| {
+            if op == OpKind::Read {
+                &health.reads[..]
+            } else {
+                &health.writes[..]
+            }
+        })
+        .collect();
+    if series
+        .iter()
+        .copied()
+        .flatten()
+        .all(|series| series.started.is_empty())
+    {
         return Vec::new();
     }
+
+    let measure =
+        |series: &[&[RequestSeries]]| measure_outages(trials, phases, namespace, op, series);
+    let fractions = trials.case.namespaces[namespace].groups.cohort_fractions();
+    if fractions.len() == 1 {
+        return measure(&series);
+    }
+
+    let mut cohorts = Vec::new();
+    for (cohort, &fraction) in fractions
+        .iter()
+        .enumerate()
+        .filter(|(_, fraction)| **fraction > 0.0)
+    {
+        let positions = cohort * locations..(cohort + 1) * locations;
+        let mut outages = measure(&per_trial(&series, |series| &series[positions.clone()]));
+        for outage in &mut outages {
+            outage.key_fraction = fraction;
+        }
+        cohorts.push(outages);
+    }
+
+    let pooled = per_trial(&series, |series| pool_cohorts(series, locations));
+    let all_keys = measure(&Vec::from_iter(pooled.iter().map(Vec::as_slice)));
+    let worst = |(episode, all_keys)| {
+        worst_cohort(
+            all_keys,
+            &Vec::from_iter(cohorts.iter().map(|outages| &outages[episode])),
+        )
+    };
+    all_keys.into_iter().enumerate().map(worst).collect()
+}
+
+/// Adds up the cohorts in one trial's `series`. The result is indexed by location.
+fn pool_cohorts(series: &[RequestSeries], locations: usize) -> Vec<RequestSeries> {
+    let mut pooled = vec![RequestSeries::default(); locations];
+    for cohort in series.chunks(locations) {
+        for (sum, series) in pooled.iter_mut().zip(cohort) {
+            sum.merge(series);
+        }
+    }
+    pooled
+}
+
+/// Returns the outage of the cohort that was down the longest, or that of `all_keys` if every cohort
+/// or none was down, and the pooled requests show as much.
+///
+/// Losing one of 50 primaries fails only 2% of the requests, but those keys are down all the same.
+fn worst_cohort(all_keys: Outage, cohorts: &[&Outage]) -> Outage {
+    let lower_bound = |outage: &Outage| outage.worst.range().0;
+    let down = Vec::from_iter(
+        cohorts
+            .iter()
+            .filter(|outage| outage.worst.seconds.value > 0.0),
+    );
+    let longest = down.iter().max_by(|a, b| {
+        let by_value = a.worst.seconds.value.total_cmp(&b.worst.seconds.value);
+        lower_bound(a).total_cmp(&lower_bound(b)).then(by_value)
+    });
+
+    let mut outage = match longest {
+        Some(&&longest)
+            if down.len() < cohorts.len() || lower_bound(longest) > all_keys.worst.range().1 =>
+        {
+            Outage {
+                key_fraction: down.iter().map(|outage| outage.key_fraction).sum(),
+                ..longest.clone()
+            }
+        }
+        _ => all_keys,
+    };
+    if let Some((_, high)) = &mut outage.worst.seconds.interval {
+        *high = cohorts
+            .iter()
+            .map(|cohort| cohort.worst.range().1)
+            .fold(*high, f64::max);
+    }
+    outage
+}
+
+/// Returns one outage per episode for the requests in `series`, which is indexed by trial and then by
+/// location.
+fn measure_outages(
+    trials: &CaseTrials,
+    phases: &Phases,
+    namespace: NamespaceIx,
+    op: OpKind,
+    series: &[&[RequestSeries]],
+) -> Vec<Outage> {
+    let case = trials.case;
+    let by_location = series_by_location(case, namespace, op, series);
 
     let pool = |positions: Vec<usize>| {
         let mut pooled = vec![RequestSeries::default(); trials.trials.len()];
@@ -154,6 +265,7 @@ pub(crate) fn outages(
             locations,
             combined,
             is_permanent: recovery.is_impossible() && recovery.errors_end.is_none(),
+            key_fraction: 1.0,
             start: episode.active.start,
             last_episode: last,
         }
@@ -192,26 +304,15 @@ fn election_timeout(namespace: &Namespace) -> Option<f64> {
 /// Returns the per-trial request series for each location that sends `op` requests, even if they are
 /// too rare for any trial to have simulated one.
 fn series_by_location<'a>(
-    trials: &'a CaseTrials,
+    case: &Case,
     namespace: NamespaceIx,
     op: OpKind,
+    trials: &[&'a [RequestSeries]],
 ) -> Vec<(LocationIx, Vec<&'a RequestSeries>)> {
-    let trial_counters = trials.namespace_counters(namespace.index());
     let mut by_location = Vec::new();
-    for at in (0..trials.case.locations.len()).map(LocationIx::from_position) {
-        let health = trial_counters
-            .iter()
-            .filter_map(|counters| counters.health.as_deref());
-        let series: Vec<_> = health
-            .map(|health| {
-                if op == OpKind::Read {
-                    &health.reads[at]
-                } else {
-                    &health.writes[at]
-                }
-            })
-            .collect();
-        if !is_silent(&series) || sends_requests(trials.case, namespace, op, at) {
+    for at in (0..case.locations.len()).map(LocationIx::from_position) {
+        let series: Vec<_> = trials.iter().map(|series| &series[at]).collect();
+        if !is_silent(&series) || sends_requests(case, namespace, op, at) {
             by_location.push((at, series));
         }
     }

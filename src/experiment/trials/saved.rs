@@ -95,7 +95,7 @@ pub fn matches_case(result: &TrialResult, case: &Case) -> bool {
 /// Creates a trial result sized for `case`, with all counters at zero.
 pub(super) fn empty_trial(case: &Case) -> TrialResult {
     let grid = Arc::new(TimeGrid::new(case));
-    let namespace = Segmented::for_namespace(case, &grid, std::iter::empty());
+    let namespace = |index| Segmented::for_namespace(case, index, &grid, std::iter::empty());
     let station = StationCounters::empty(case, &grid);
     let links = if case.has_stations_or_links() {
         case.locations.len()
@@ -104,7 +104,7 @@ pub(super) fn empty_trial(case: &Case) -> TrialResult {
     };
 
     TrialResult {
-        namespaces: vec![namespace; case.namespaces.len()],
+        namespaces: case.namespace_indices().map(namespace).collect(),
         flows: FlowCounters::per_flow(case, &grid),
         stations: vec![station; case.stations.len()],
         egress: vec![Segmented::new(0, &grid); links],

@@ -56,6 +56,7 @@ impl Balance {
 
         let mut steps = case.flows.iter().flat_map(|flow| &flow.steps);
         let uses_subsets = namespace.policy.is_sharded(&namespace.placement)
+            || !namespace.policy.balanced_leaders().is_empty()
             || steps.any(|step| step.key.keys_per_item > 1)
             || key_overrides(case, index).any(|keys| keys.home.is_some());
         let is_uniform = popularities(case, index).all(|popularity| {

@@ -63,6 +63,8 @@ pub(super) enum Writer {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Leadership {
     pub(super) initial: ReplicaIx,
+    /// The replicas that each start as the leader of some keys. Empty if `initial` leads them all.
+    pub(super) balanced: ReplicaSet,
     /// Failover settings, or `None` if a failed leader is never replaced.
     pub(super) election: Option<Election>,
     /// How long a partitioned leader keeps accepting writes, or `None` if it's never fenced.

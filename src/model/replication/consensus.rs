@@ -40,6 +40,10 @@ pub struct ConsensusSpec {
     /// Location of the initial leader; by default the first replica that isn't a witness, arbiter,
     /// or learner.
     pub(crate) leader: Option<String>,
+    /// Whether the replicas in the leader's location each lead an equal part of the keys, as in
+    /// CockroachDB; default false. When one fails, the others share its keys.
+    #[serde(default)]
+    pub(crate) balance_leaders: bool,
     /// How reads are served; default `lease`.
     #[serde(default)]
     pub reads: ConsensusRead,
@@ -223,6 +227,8 @@ impl ConsensusRead {
 #[derive(Clone, Copy, Debug)]
 struct Roles {
     initial_leader: ReplicaIx,
+    /// The replicas that each start as the leader of some keys. Includes `initial_leader`.
+    initial_leaders: ReplicaSet,
     /// Data-bearing voters, which acknowledge writes. Excludes learners and arbiters.
     voters: ReplicaSet,
     /// Voters that never serve reads or become leader.
@@ -262,8 +268,9 @@ impl Roles {
         let arbiters = assign("arbiters", &spec.arbiters)?;
 
         let can_lead = |replica| !assigned_replicas.contains(replica);
-        let leader = if let Some(name) = &spec.leader {
-            let leader = resolve_name("leader", name, placement, find_location)?[0];
+        let (leader, location) = if let Some(name) = &spec.leader {
+            let named = resolve_name("leader", name, placement, find_location)?;
+            let leader = named[0];
             if !can_lead(leader) {
                 let problem = format!(
                     "the leader `{name}` cannot be a witness, a learner or an arbiter; \
@@ -271,19 +278,28 @@ impl Roles {
                 );
                 return Err(ConfigError::new("leader", problem));
             }
-            leader
+            (leader, named)
         } else {
             let first = placement.replicas().find(|&replica| can_lead(replica));
-            first.ok_or_else(|| {
+            let leader = first.ok_or_else(|| {
                 ConfigError::for_policy(
                     "no replica can lead: all are witnesses, learners or arbiters",
                 )
-            })?
+            })?;
+            (
+                leader,
+                placement
+                    .replicas_at(placement.enclosing_location(leader))
+                    .collect(),
+            )
         };
+        let leads =
+            |&replica: &ReplicaIx| replica == leader || (spec.balance_leaders && can_lead(replica));
 
         let all: ReplicaSet = placement.replicas().collect();
         Ok(Roles {
             initial_leader: leader,
+            initial_leaders: location.into_iter().filter(leads).collect(),
             voters: all.difference(learners).difference(arbiters),
             witnesses,
             arbiters,
@@ -421,6 +437,22 @@ impl Consensus {
     /// election.
     fn leader(&self, placement: &Placement) -> ReplicaIx {
         placement.leader.unwrap_or(self.roles.initial_leader)
+    }
+
+    /// Returns the replicas that lead some of the keys whose requests `placement` routes from
+    /// `location`. That's one, unless the placement stands for all groups of a namespace.
+    #[inline]
+    fn leaders(&self, location: LocationIx, placement: &Placement) -> ReplicaSet {
+        let all = self.roles.initial_leaders;
+        if placement.leader.is_some() || all.count() == 1 {
+            return ReplicaSet::from_iter([self.leader(placement)]);
+        }
+
+        let available: ReplicaSet = all
+            .iter()
+            .filter(|&leader| !placement.is_avoided(location, leader))
+            .collect();
+        if available.is_empty() { all } else { available }
     }
 
     /// Returns the replicas that receive the log: all but the current leader and the arbiters.
@@ -600,6 +632,7 @@ impl Consensus {
                 // The leader's own vote counts toward the majority.
                 self.record_confirmation(read, context);
             }
+            ConsensusRead::Follower if replica == leader => context.reply_stored(leader, read.key),
             ConsensusRead::Follower => context.send_to(leader, Message::ReadIndex),
             ConsensusRead::Past(age) => read_past(replica, age, read, context),
         }
@@ -730,6 +763,11 @@ impl Protocol for Consensus {
             copies: ReplicationScope::Except(self.roles.arbiters),
             writer: Writer::Leader(Leadership {
                 initial: self.roles.initial_leader,
+                balanced: if self.roles.initial_leaders.count() > 1 {
+                    self.roles.initial_leaders
+                } else {
+                    ReplicaSet::EMPTY
+                },
                 election: Some(election),
                 fence_after: None,
                 wipes_backups: false,
@@ -762,12 +800,17 @@ impl Protocol for Consensus {
                 .expect("the initial leader is not a witness")
         };
 
+        let leaders = if needs_leader {
+            self.leaders(from, placement)
+        } else {
+            ReplicaSet::EMPTY
+        };
         let replicas = nearest
             .iter()
             .copied()
             .filter(move |&replica| readable.contains(replica));
         replicas
-            .chain(needs_leader.then(|| self.leader(placement)))
+            .chain(leaders.iter())
             .map(|replica| Destination::replica(replica, placement))
     }
 

@@ -527,6 +527,7 @@ impl Protocol for PrimaryBackup {
             copies: ReplicationScope::Everywhere,
             writer: Writer::Leader(Leadership {
                 initial: self.initial_primary,
+                balanced: ReplicaSet::EMPTY,
                 election: promotion,
                 fence_after: self.fence_after,
                 wipes_backups: self.wipes_backups,

@@ -160,6 +160,15 @@ impl Policy {
         Some(self.leadership()?.initial)
     }
 
+    /// Returns the replicas that each start as the leader of some keys. Empty if one replica leads
+    /// them all, or none does.
+    pub fn balanced_leaders(&self) -> Vec<ReplicaIx> {
+        let leadership = self.leadership().into_iter();
+        leadership
+            .flat_map(|leadership| leadership.balanced.iter())
+            .collect()
+    }
+
     /// Returns the current leader, or `None` for a leaderless policy.
     pub fn leader(&self, placement: &Placement) -> Option<ReplicaIx> {
         placement.leader.or(self.initial_leader())

@@ -26,6 +26,9 @@ const TOTAL_OUTAGE_FRACTION: f64 = 0.9;
 /// longest downtime.
 const HARDEST_HIT_FRACTION: f64 = 0.8;
 
+/// A fraction of the keys that is 1, apart from rounding error.
+const ALL_KEYS: f64 = 1.0 - 1e-9;
+
 /// The maximum number of locations to list by name. Longer lists collapse to a count.
 const MAX_NAMED_LOCATIONS: usize = 3;
 
@@ -299,6 +302,8 @@ struct OutageClause {
     ops: Vec<OpKind>,
     /// A suffix like ` in sessions`, or empty if the case has only one namespace.
     namespace: String,
+    /// A suffix like ` of 2% of the keys`, or empty if all keys are affected.
+    keys: String,
     /// A suffix like ` in Tokyo`.
     locations: String,
     /// The longest downtime outside the hardest-hit locations, in seconds.
@@ -362,6 +367,11 @@ impl OutageClause {
             } else {
                 String::new()
             },
+            keys: if outage.key_fraction < ALL_KEYS {
+                format!(" of {} of the keys", percent(outage.key_fraction))
+            } else {
+                String::new()
+            },
             locations: blast_radius.render(run, case),
             downtime_elsewhere: blast_radius.downtime_elsewhere,
             incidents: if has_other_incidents {
@@ -380,6 +390,7 @@ impl OutageClause {
 
     fn resembles(&self, other: &OutageClause) -> bool {
         self.namespace == other.namespace
+            && self.keys == other.keys
             && self.locations == other.locations
             && self.incidents == other.incidents
             && !has_gap(
@@ -407,6 +418,7 @@ impl OutageClause {
             .iter()
             .map(|op| format!("{}s", op.name()))
             .join(" and ")
+            + &self.keys
             + &self.namespace;
         let verb = match self.failed_fraction {
             TOTAL_OUTAGE_FRACTION.. => "fail",

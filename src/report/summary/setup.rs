@@ -214,6 +214,9 @@ pub(super) fn describe_policy(case: &Case, namespace: &Namespace) -> String {
 
     let location = city(&case.locations[namespace.placement.at[leader]]);
     match namespace.policy.kind() {
+        _ if !namespace.policy.balanced_leaders().is_empty() => {
+            format!("{policy}, leaders spread over the nodes in {location}")
+        }
         PolicyKind::Consensus(_) => format!("{policy}, initial leader in {location}"),
         _ if namespace.policy.promotes() => format!("{policy} in {location}, with failover"),
         _ => format!("{policy} in {location}"),
@@ -567,7 +570,15 @@ fn faults(candidate: &Candidate) -> Vec<String> {
         } else {
             ""
         };
-        let description = format_fault(kind, &list_with(&targets, "or"));
+        let description = format_fault(
+            kind,
+            &list_with(&targets, "or"),
+            MachineCounts::new(
+                alternatives
+                    .iter()
+                    .map(|(case, incident)| (*case, incident)),
+            ),
+        );
         lines.push(format!("{name}: {description} {timing}{rule}"));
     }
     lines
@@ -642,7 +653,8 @@ fn added_rate(case: &Case, peak: &Incident) -> f64 {
 
 /// Describes a fault, for example `Singapore and Tokyo partitioned`.
 pub(super) fn describe_fault(case: &Case, fault: &Incident, kind: FaultKind) -> String {
-    format_fault(kind, &fault_target(case, fault))
+    let machines = MachineCounts::new([(case, fault)].into_iter());
+    format_fault(kind, &fault_target(case, fault), machines)
 }
 
 /// Names a fault's target, for example `Singapore and Tokyo` or `cache in Tokyo`.
@@ -667,7 +679,50 @@ fn fault_target(case: &Case, incident: &Incident) -> String {
     )
 }
 
-fn format_fault(kind: FaultKind, locations: &str) -> String {
+/// How many machines per replica a fault is limited to, and how many there are. Each is `None` unless
+/// it's the same in all cases.
+#[derive(Clone, Copy)]
+struct MachineCounts {
+    hit: Option<u32>,
+    total: Option<u32>,
+}
+
+impl MachineCounts {
+    fn new<'a>(alternatives: impl Iterator<Item = (&'a Case, &'a Incident)>) -> MachineCounts {
+        let (mut hit, mut totals) = (Vec::new(), Vec::new());
+        for (case, incident) in alternatives {
+            for index in case.namespace_indices() {
+                let faults = case.faults_affecting(index).map(|(_, fault)| fault);
+                for fault in faults.filter(|fault| fault.name == incident.name) {
+                    hit.push(fault.effect.machines());
+                    totals.push(case.namespaces[index].machines());
+                }
+            }
+        }
+        MachineCounts {
+            hit: hit.into_iter().all_equal_value().ok().flatten(),
+            total: totals.into_iter().all_equal_value().ok(),
+        }
+    }
+}
+
+fn format_fault(kind: FaultKind, locations: &str, machines: MachineCounts) -> String {
+    let state = if kind == FaultKind::SiteSlow {
+        "slow"
+    } else {
+        "down"
+    };
+    match (machines.hit, machines.total) {
+        (Some(hit), Some(total @ 2..)) => {
+            return format!("{hit} of {total} machines in {locations} {state}");
+        }
+        (Some(hit), _) => return format!("{} in {locations} {state}", pluralize(hit, "machine")),
+        (None, Some(total @ 2..)) if kind == FaultKind::ReplicaDown => {
+            return format!("replica of {total} machines in {locations} down");
+        }
+        (None, _) => {}
+    }
+
     match kind {
         FaultKind::ReplicaDown => format!("replica in {locations} down"),
         FaultKind::SiteDown => format!("{locations} down"),

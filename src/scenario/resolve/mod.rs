@@ -375,6 +375,7 @@ impl<'f> PartialCase<'f> {
         case.detect_write_loss();
         case.add_standby_locations();
         set_stations(&mut case, file, &self.sites.servers);
+        stations::set_groups(&mut case, file)?;
         case.divide_capacities();
         Ok(case)
     }

@@ -6,7 +6,8 @@
 //! namespace's dedicated stations, and its `concurrency` and `queue` apply only to replicas.
 
 use edgelag_base::{LocationIx, NamespaceIx, ReplicaIx, Spanned, StationIx};
-use edgelag_model::case::{Case, StationTable};
+use edgelag_model::case::{Case, GroupLayout, StationTable};
+use edgelag_model::faults::FaultEffect;
 use edgelag_model::station::{
     ServerRole, ServiceKind, ServiceSpec, ServiceTimes, Sharding, StationOwner, StationSpec,
 };
@@ -16,7 +17,7 @@ use crate::spec::OptionalValue;
 use crate::spec::file::ScenarioFile;
 use crate::spec::namespaces::NamespaceSpec;
 use crate::spec::sites::SiteSpec;
-use crate::text::{Diagnostic, SourceRange};
+use crate::text::{Diagnostic, Diagnostics, SourceRange};
 
 const MAX_CONCURRENCY: u32 = 1_000_000;
 
@@ -200,6 +201,69 @@ pub(super) fn set_stations(
     case.stations = builder.stations;
 }
 
+/// Divides each namespace's keys into replica groups. Call this after [`set_stations`].
+pub(super) fn set_groups(case: &mut UnplannedCase, file: &ScenarioFile) -> Result<(), Diagnostics> {
+    let mut errors = Vec::new();
+    for (name, spec) in &file.fault {
+        let mut parts = case
+            .faults
+            .iter()
+            .filter(|fault| fault.name == *name.get_ref());
+        errors.extend(
+            parts.find_map(|fault| missing_machines(case, &fault.effect, spec.what.span())),
+        );
+    }
+
+    for (index, name) in file.namespace_indices().zip(file.namespace.keys()) {
+        match GroupLayout::new(case, index) {
+            Some(groups) => case.namespaces[index].groups = groups,
+            None => errors.push(Diagnostic::new_with_help(
+                format!(
+                    "leaders and failed machines divide the keys of `{}` into more than {} groups",
+                    name.get_ref(),
+                    GroupLayout::MAX_GROUPS
+                ),
+                name.span(),
+                "take down machines in fewer replicas, or use fewer replicas in the leader's location",
+            )),
+        }
+    }
+    Diagnostics::check(errors)
+}
+
+/// Rejects a fault that hits more machines than its replicas have.
+fn missing_machines(
+    case: &UnplannedCase,
+    effect: &FaultEffect,
+    span: SourceRange,
+) -> Option<Diagnostic> {
+    let failed = effect.machines()?;
+    let mut namespaces = (0..)
+        .map(NamespaceIx)
+        .zip(&case.namespaces)
+        .filter(|(index, namespace)| {
+            let mut replicas = namespace.placement.at.iter();
+            replicas.any(|&at| effect.machines_at(*index, at).is_some())
+        })
+        .peekable();
+    if namespaces.peek().is_none() {
+        let message = "`machines` has no effect: there are no replicas at these locations";
+        return Some(Diagnostic::new_with_help(message, span, "remove it"));
+    }
+
+    let (_, namespace) = namespaces.find(|(_, namespace)| namespace.machines() < failed)?;
+    let message = format!(
+        "the fault hits {failed} machines per replica, but `{}` has {}",
+        namespace.name,
+        namespace.machines()
+    );
+    Some(Diagnostic::new_with_help(
+        message,
+        span,
+        "to hit several replicas, list them in `at`",
+    ))
+}
+
 struct StationBuilder<'a> {
     /// Site settings, indexed by location.
     sites: &'a [ServerSettings],
@@ -286,6 +350,17 @@ pub(super) fn check_machines(case: &Case, file: &ScenarioFile, errors: &mut Vec<
         .map(|station| u64::from(station.sharding.machines))
         .sum();
     for (namespace, spec) in case.namespaces.iter().zip(file.namespace.values()) {
+        if let Some(service) = &spec.service
+            && !ServerKeys::from_replicas(spec).primary.is_empty()
+            && !namespace.policy.balanced_leaders().is_empty()
+        {
+            errors.push(Diagnostic::new_with_help(
+                "`service.primary` needs a single leader, but `balance_leaders` spreads them",
+                service.span(),
+                "remove one of them",
+            ));
+        }
+
         let Some(machines) = spec
             .machines
             .as_ref()
@@ -305,7 +380,9 @@ pub(super) fn check_machines(case: &Case, file: &ScenarioFile, errors: &mut Vec<
                 "`machines` can't split a site's shared capacity",
                 "move `service` from the site to the namespace",
             )
-        } else if stations.any(|stations| stations.is_empty()) {
+        } else if !namespace.groups.has_machine_faults()
+            && stations.any(|stations| stations.is_empty())
+        {
             (
                 "`machines` has no effect without `concurrency` and `service`",
                 "describe one machine, such as concurrency = 8 and service = \"4ms\"",

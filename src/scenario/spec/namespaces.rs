@@ -44,7 +44,7 @@ pub(crate) struct NamespaceSpec {
     pub(crate) service: Option<Spanned<ServiceSpec<ReplicaService>>>,
     /// Machines per replica, 1 to 4,000; default 1. Keys are hash-partitioned across the machines,
     /// each with its own queue. Model a 12-node cluster with replication factor 3 as 3 replicas of
-    /// 4 machines. Requires `concurrency`.
+    /// 4 machines. Requires `concurrency`, or a fault that takes down some of them.
     pub(crate) machines: Option<Spanned<u32>>,
     /// Where the other copies of a machine's keys are; default `shards`.
     pub(crate) layout: Option<KeyLayout>,

@@ -409,12 +409,13 @@ impl ClientHandler<'_, '_> {
 
     /// Summarizes a finished operation for the counters.
     pub(super) fn summarize(&self, operation: &Operation) -> FinishedOperation {
-        let policy = &self.context.trial.case.namespaces[operation.namespace].policy;
+        let group = self.groups[operation.namespace].for_key(operation.key);
         FinishedOperation {
             location: operation.location,
+            series: group.health_series(operation.location),
             kind: operation.client.kind,
             started_at: self.clients.requests.latency_start(operation),
-            commit_wait: policy.commit_wait(),
+            commit_wait: group.spec.policy.commit_wait(),
             measured: operation.client.measured,
             weight: self.operations().weight(operation),
         }

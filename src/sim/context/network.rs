@@ -91,7 +91,9 @@ impl Context<'_> {
         location: LocationIx,
     ) -> Option<DiskState> {
         let namespace = &self.trial.case.namespaces[group.namespace];
-        effect.takes_down(location, group.namespace, &namespace.placement.at)
+        effect
+            .takes_down(location, group.namespace, &namespace.placement.at)
+            .filter(|_| namespace.groups.is_hit(group.group, effect, location))
     }
 
     /// Adds fault-induced latency to `delay`. Faults can slow down even a same-location request.

@@ -19,9 +19,10 @@ pub const STALL_TIME: Duration = Duration::from_secs(1);
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct HealthSeries {
     pub bins: Vec<HealthBin>,
-    /// Read counts over time, indexed by location.
+    /// Read counts over time, for each location in the first cohort of keys, then in the second, and
+    /// so on. See [`GroupLayout::cohort_of`](edgelag_model::case::GroupLayout::cohort_of).
     pub reads: Vec<RequestSeries>,
-    /// Indexed by location. Includes updates and deletes.
+    /// Indexed like `reads`. Includes updates and deletes.
     pub writes: Vec<RequestSeries>,
     /// When a running replica was rebuilding its disk or catching up on missed writes.
     pub catching_up: Periods,
@@ -149,11 +150,11 @@ pub struct Disruption {
 }
 
 impl HealthSeries {
-    pub(super) fn new(bins: usize, locations: usize) -> HealthSeries {
+    pub(super) fn new(bins: usize, series: usize) -> HealthSeries {
         HealthSeries {
             bins: vec![HealthBin::default(); bins],
-            reads: vec![RequestSeries::default(); locations],
-            writes: vec![RequestSeries::default(); locations],
+            reads: vec![RequestSeries::default(); series],
+            writes: vec![RequestSeries::default(); series],
             catching_up: Periods::default(),
             failed_over: Periods::default(),
         }
@@ -166,8 +167,8 @@ impl HealthSeries {
         disruption: Option<Disruption>,
     ) {
         let series = match request.kind {
-            OpKind::Read => &mut self.reads[request.location],
-            OpKind::Write | OpKind::Update | OpKind::Delete => &mut self.writes[request.location],
+            OpKind::Read => &mut self.reads[request.series],
+            OpKind::Write | OpKind::Update | OpKind::Delete => &mut self.writes[request.series],
         };
         series.started.resize(self.bins.len(), 0);
         series.started[bin] += request.weight;

@@ -11,6 +11,8 @@ use crate::oracle::{Cause, ReadCheck, ResponseSource};
 pub(crate) struct FinishedOperation {
     /// The location where the operation entered the system.
     pub(crate) location: LocationIx,
+    /// The operation's position in [`HealthSeries::reads`](super::HealthSeries::reads) or `writes`.
+    pub(crate) series: usize,
     pub(crate) kind: OpKind,
     /// The client's intended start time.
     pub(crate) started_at: Time,
@@ -26,6 +28,8 @@ pub(crate) struct FinishedOperation {
 /// A successful read, either standalone or as the get step of an update.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct CompletedRead {
+    /// See [`FinishedOperation::series`].
+    pub(crate) series: usize,
     /// Either `Read` or `Update`.
     pub(crate) kind: OpKind,
     /// The client's intended start time for the last attempt.

@@ -8,7 +8,7 @@
 
 use std::sync::Arc;
 
-use edgelag_base::{Duration, Failure, LocationIx, Time};
+use edgelag_base::{Duration, Failure, LocationIx, NamespaceIx, Time};
 use edgelag_model::case::{Case, TimeGrid};
 use edgelag_model::workload::OpKind;
 
@@ -22,15 +22,17 @@ impl Segmented<NamespaceCounters> {
     /// Creates empty counters. `active_locations` appear in the report even without traffic.
     pub fn for_namespace(
         case: &Case,
+        index: NamespaceIx,
         grid: &Arc<TimeGrid>,
         active_locations: impl Iterator<Item = LocationIx>,
     ) -> Self {
         let mut total =
             NamespaceCounters::new(case.locations.len(), active_locations, case.plan.duration);
         if !grid.episodes().is_empty() {
+            let cohorts = case.namespaces[index].groups.cohort_fractions().len();
             total.health = Some(Box::new(HealthSeries::new(
                 grid.bin_count(),
-                case.locations.len(),
+                cohorts * case.locations.len(),
             )));
         }
         Segmented::new(total, grid)
@@ -78,6 +80,7 @@ impl Segmented<NamespaceCounters> {
     fn count_read_in_segment(&mut self, location: LocationIx, read: &CompletedRead) {
         let request = FinishedOperation {
             location,
+            series: read.series,
             kind: read.kind,
             started_at: read.started_at,
             commit_wait: Duration::ZERO,

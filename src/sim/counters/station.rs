@@ -32,10 +32,10 @@ pub struct StationCounters {
     pub refused: u64,
     /// Load per [`TimeGrid`] bin, including the warm-up.
     pub bins: Vec<LoadBin>,
-    /// Load keyed by `(machine, bin)`, buffered until the trial ends and the busiest machine is
+    /// Load keyed by `(machines, bin)`, buffered until the trial ends and the busiest machine is
     /// known.
     #[serde(skip)]
-    by_machine: BTreeMap<(u32, usize), LoadBin>,
+    by_machine: BTreeMap<(MachineRange, usize), LoadBin>,
     #[serde(skip)]
     measured: Range<Time>,
 }
@@ -44,8 +44,40 @@ pub struct StationCounters {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct LoadWeight {
     pub(crate) factor: u64,
-    /// The machine that incurs the load, or `None` if the busiest machine is known up front.
-    pub(crate) machine: Option<u32>,
+    /// The machines that incur the load, or `None` if the busiest machine is known up front.
+    pub(crate) machines: Option<MachineRange>,
+}
+
+/// Consecutive machines that are expected to be equally busy, so that their loads can be averaged.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) struct MachineRange {
+    first: u32,
+    count: u32,
+}
+
+impl MachineRange {
+    pub(crate) fn single(machine: u32) -> MachineRange {
+        MachineRange::from(machine..machine + 1)
+    }
+
+    fn mean_of(self, total: LoadBin) -> LoadBin {
+        let count = u128::from(self.count);
+        LoadBin {
+            busy: total.busy / count,
+            background: total.background / count,
+            demand: total.demand / count,
+            queued: total.queued / count,
+        }
+    }
+}
+
+impl From<Range<u32>> for MachineRange {
+    fn from(machines: Range<u32>) -> MachineRange {
+        MachineRange {
+            first: machines.start,
+            count: machines.end - machines.start,
+        }
+    }
 }
 
 /// A station's load during one bin, in nanoseconds summed over servers or requests.
@@ -175,8 +207,8 @@ impl Segmented<StationCounters> {
         counter: impl Fn(&mut LoadBin) -> &mut u128,
     ) {
         self.grid.for_each_overlap(times, |bin, nanos| {
-            let load = match weight.machine {
-                Some(machine) => self.total.by_machine.entry((machine, bin)).or_default(),
+            let load = match weight.machines {
+                Some(machines) => self.total.by_machine.entry((machines, bin)).or_default(),
                 None => &mut self.total.bins[bin],
             };
             *counter(load) += weighted(nanos, weight.factor);
@@ -186,9 +218,10 @@ impl Segmented<StationCounters> {
     /// Fills each segment's load bins with the load on that segment's busiest machine. Does nothing
     /// unless load was tracked per machine.
     pub(crate) fn keep_busiest_machines(&mut self) {
-        let by_machine = std::mem::take(&mut self.total.by_machine);
-        let mut demands: BTreeMap<Option<usize>, BTreeMap<u32, u128>> = BTreeMap::new();
-        for (&(machine, bin), load) in &by_machine {
+        let mut by_machine = std::mem::take(&mut self.total.by_machine);
+        let mut demands: BTreeMap<Option<usize>, BTreeMap<MachineRange, u128>> = BTreeMap::new();
+        for (&(machine, bin), load) in &mut by_machine {
+            *load = machine.mean_of(*load);
             let segment = demands.entry(self.grid.bin_segment(bin)).or_default();
             *segment.entry(machine).or_default() += load.demand + load.queued;
         }
@@ -199,7 +232,7 @@ impl Segmented<StationCounters> {
                 .into_iter()
                 .flatten();
             if let Some((&busiest, _)) = machines.max_by_key(|&(_, demand)| demand) {
-                *load = by_machine.get(&(busiest, bin)).copied().unwrap_or_default();
+                load.merge(&by_machine.get(&(busiest, bin)).copied().unwrap_or_default());
             }
         }
     }

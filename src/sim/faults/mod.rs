@@ -198,7 +198,12 @@ impl<'a> Faults<'a> {
     fn total_slowdown(&self, location: LocationIx) -> Slowdown {
         let mut total = Slowdown::NONE;
         for active in &self.active {
-            if let FaultEffect::Slow { at, added, factor } = &active.fault.effect
+            if let FaultEffect::Slow {
+                at,
+                added,
+                factor,
+                machines: None,
+            } = &active.fault.effect
                 && at.contains(&location)
             {
                 total.extra_delay += *added;
@@ -358,6 +363,24 @@ impl<'a> Faults<'a> {
     /// Returns the latency that slowdown faults add to each outbound message from `location`.
     pub(crate) fn added_delay(&self, location: LocationIx) -> Duration {
         self.health[location].slowdown.extra_delay
+    }
+
+    /// Returns the factor by which the faults that hit only some machines slow `machine` of a replica
+    /// at `location`.
+    pub(crate) fn machine_slowdown(&self, location: LocationIx, machine: u32) -> f64 {
+        let factors = self
+            .active
+            .iter()
+            .filter_map(|active| match &active.fault.effect {
+                FaultEffect::Slow {
+                    at,
+                    factor,
+                    machines: Some(slow),
+                    ..
+                } if machine < *slow && at.contains(&location) => Some(factor),
+                _ => None,
+            });
+        factors.product()
     }
 
     /// Scales the fault-free service time `base` by the current slowdown at `location`.

@@ -187,6 +187,7 @@ impl ReplicaGroup<'_> {
         let fractions = fractions.unwrap_or_else(|| self.background_fractions(trial));
         let has_leader = self.spec.policy.initial_leader().is_some();
 
+        let key_fraction = self.spec.groups.key_fraction(self.id.group);
         self.background.rates.clear();
         let mut is_steady = true;
         for fraction in &fractions {
@@ -204,7 +205,7 @@ impl ReplicaGroup<'_> {
                     Some(self.placement.at[nearest])
                 };
                 let rate = self.background.rates.entry(coordinator).or_default();
-                *rate += background_fraction * stream.process.rate_at(now);
+                *rate += key_fraction * background_fraction * stream.process.rate_at(now);
                 is_steady &= stream.process.is_steady();
             }
         }

@@ -69,6 +69,10 @@ pub(crate) struct ReplicaGroup<'a> {
     pub(crate) plan: &'a NamespacePlan,
     /// Replica locations, plus each location's current replica preference order.
     pub(crate) placement: Cow<'a, Placement>,
+    /// See [`ReplicaGroup::health_series`].
+    first_health_series: usize,
+    /// The replicas that should lead, best first. Empty unless leaders are balanced.
+    pub(crate) preferred_leaders: Vec<ReplicaIx>,
     /// The stale placement used by clients that still route to a deposed leader.
     pub(crate) outdated_placement: Option<Box<Placement>>,
     /// Tracks which replicas are up and the backlog for those that are down.
@@ -128,7 +132,15 @@ impl<'a> ReplicaGroup<'a> {
         let spec = &trial.case.namespaces[index];
         let plan = &trial.case.plan.namespaces[index];
         let initial_versions = spec.catalog.initial_versions(trial.existence_stream(index));
-        let replicas = initial_replicas(trial, index, initial_versions);
+
+        let preferred_leaders = spec.groups.preferred_leaders(id.group);
+        let mut placement = Cow::Borrowed(&spec.placement);
+        if let Some(&leader) = preferred_leaders.first() {
+            placement.to_mut().leader = Some(leader);
+        }
+
+        let leader = spec.policy.leader(&placement);
+        let replicas = initial_replicas(trial, index, leader, initial_versions);
         let retention = retention.and_then(|rules| Retention::new(rules, spec, &replicas));
         let clocks = clocks(trial, spec);
         let replays_log = spec.has_faults
@@ -141,7 +153,9 @@ impl<'a> ReplicaGroup<'a> {
             id,
             spec,
             plan,
-            placement: Cow::Borrowed(&spec.placement),
+            placement,
+            preferred_leaders,
+            first_health_series: spec.groups.cohort_of(id.group) * trial.case.locations.len(),
             outdated_placement: None,
             membership: Membership::new(spec.placement.at.len()),
             terms: Terms::default(),
@@ -203,9 +217,16 @@ impl<'a> ReplicaGroup<'a> {
         keys
     }
 
+    /// Returns the position of the health series that counts this group's requests from `location`.
+    #[inline]
+    pub(crate) fn health_series(&self, location: LocationIx) -> usize {
+        self.first_health_series + location.index()
+    }
+
     /// Returns the leader that the trial started with, or `None` for a leaderless policy.
     pub(crate) fn initial_leader(&self) -> Option<ReplicaIx> {
-        self.spec.policy.initial_leader()
+        let preferred = self.preferred_leaders.first().copied();
+        preferred.or(self.spec.policy.initial_leader())
     }
 
     /// Returns the current term's leader, or `None` for a leaderless policy.
@@ -290,7 +311,12 @@ impl<'a> ReplicaGroup<'a> {
 
 /// Builds a namespace's replicas with their initial versions and conflict resolution rule. Adds a
 /// replication log if the policy or a session token needs one.
-fn initial_replicas(trial: &Trial, index: NamespaceIx, initial: InitialVersions) -> Replicas {
+fn initial_replicas(
+    trial: &Trial,
+    index: NamespaceIx,
+    leader: Option<ReplicaIx>,
+    initial: InitialVersions,
+) -> Replicas {
     let spec = &trial.case.namespaces[index];
     let mut replicas = Replicas::new(spec.placement.count(), initial);
     if let Some(first) = spec.policy.first_stand_in() {
@@ -301,7 +327,7 @@ fn initial_replicas(trial: &Trial, index: NamespaceIx, initial: InitialVersions)
         .case
         .clients(index)
         .any(ClientGroup::has_position_token);
-    if let Some(leader) = spec.policy.initial_leader()
+    if let Some(leader) = leader
         && (spec.policy.uses_log() || has_tokens)
     {
         replicas = replicas.with_log(leader);

@@ -153,6 +153,7 @@ impl<'a> Meter<'a> {
         }
 
         let completed_read = CompletedRead {
+            series: group.health_series(location),
             kind: read.kind,
             attempt_started_at: read.started_at,
             started_at: read.latency_start,
@@ -300,5 +301,5 @@ fn empty_counters(trial: &Trial, index: NamespaceIx) -> Segmented<NamespaceCount
         .chain(&spec.visibility.readers)
         .copied();
 
-    Segmented::for_namespace(case, &trial.grid, measured_locations)
+    Segmented::for_namespace(case, index, &trial.grid, measured_locations)
 }

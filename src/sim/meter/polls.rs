@@ -71,9 +71,13 @@ fn outages(trial: &Trial, namespace: NamespaceIx, replica: ReplicaIx) -> Vec<Occ
     let mut outages = trial.faults.clone();
     outages.retain(|occurrence| {
         let effect = &case.faults[usize::from(occurrence.fault)].effect;
-        effect
-            .takes_down(placement[replica], namespace, placement)
-            .is_some()
+        let is_whole = effect
+            .machines()
+            .is_none_or(|failed| failed == case.namespaces[namespace].machines());
+        is_whole
+            && effect
+                .takes_down(placement[replica], namespace, placement)
+                .is_some()
     });
     outages.sort_by_key(|outage| outage.from);
     outages

@@ -126,8 +126,8 @@ impl Observers {
     /// Creates observers that aren't watching any location yet.
     pub(crate) fn idle(trial: &Trial) -> Observers {
         let mut observers = Observers::default();
-        for _ in &trial.case.namespaces {
-            let counters = Segmented::for_namespace(trial.case, &trial.grid, [].into_iter());
+        for index in trial.case.namespace_indices() {
+            let counters = Segmented::for_namespace(trial.case, index, &trial.grid, [].into_iter());
             observers.counters.push(counters);
             observers.tracked_writes.push(TrackedWrites::default());
         }

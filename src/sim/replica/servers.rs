@@ -180,9 +180,10 @@ impl ReplicaHandler<'_, '_> {
             | Message::Spread
             | Message::Repair(_)
             | Message::Revive(_) => ServiceKind::ReplicaWrite,
-            Message::Read | Message::ReadIndex => ServiceKind::ReplicaRead,
+            Message::Read => ServiceKind::ReplicaRead,
             Message::Stored { .. }
             | Message::Apply
+            | Message::ReadIndex
             | Message::ReadIndexReply(_)
             | Message::ConfirmLeader
             | Message::LeaderConfirmed

@@ -7,11 +7,12 @@ use slab::Slab;
 
 use edgelag_base::{Duration, KeyId, NamespaceIx, StationIx, Time};
 use edgelag_model::case::{QueueRules, Resource};
+use edgelag_model::faults::{Fault, FaultSchedule};
 use edgelag_model::replication::Message;
-use edgelag_model::station::{Balance, ServerRole, ServiceKind, StationSpec};
+use edgelag_model::station::{Balance, ServerRole, ServiceKind, StationOwner, StationSpec};
 
 use crate::context::Context;
-use crate::counters::{LoadWeight, Segmented, StationCounters};
+use crate::counters::{LoadWeight, MachineRange, Segmented, StationCounters};
 use crate::event::{Event, JobId};
 use crate::server::sampled_queue::{QuorumWaits, SampledQueue, Service};
 use crate::server::task::{Job, ReplicaJob, Submission, Task};
@@ -30,6 +31,8 @@ pub(super) struct Station<'a> {
     pub(super) waiting: u64,
     /// When the last request that the sampled queue admitted starts its service.
     sampled_backlog_until: Time,
+    /// When a fault first hits some machines of these replicas, or [`Time::NEVER`].
+    machine_faults_start: Time,
     in_service: Slab<InService>,
     counters: Segmented<StationCounters>,
 }
@@ -96,6 +99,7 @@ impl<'a> Station<'a> {
             sampled: rules.map(|rules| SampledQueue::new(trial, rules, Resource::Servers(index))),
             waiting: 0,
             sampled_backlog_until: Time::MIN,
+            machine_faults_start: machine_faults_start(trial, spec),
             in_service: Slab::new(),
             counters: StationCounters::empty(trial.case, &trial.grid),
         }
@@ -350,10 +354,16 @@ impl<'a> Station<'a> {
         let distribution = self.spec.service.get(task.work);
         let duration =
             distribution.map_or(Duration::ZERO, |time| time.sample_once(task.rng_stream));
-        match &context.faults {
-            Some(faults) => faults.scale_service_time(self.spec.at, duration),
-            None => duration,
+        let Some(faults) = &context.faults else {
+            return duration;
+        };
+
+        let duration = faults.scale_service_time(self.spec.at, duration);
+        if self.machine_faults_start == Time::NEVER {
+            return duration;
         }
+        let machine = self.spec.sharding.machine_for(task.weight_key.key);
+        duration.mul_f64(faults.machine_slowdown(self.spec.at, machine))
     }
 }
 
@@ -418,7 +428,7 @@ impl Station<'_> {
             let machine = self.spec.sharding.machine_for(weight_key.key);
             self.counters.count_queued(
                 scheduled_at..starts_at.min(now),
-                self.machine_weight(machine, requests),
+                self.machine_weight(machine, scheduled_at, requests),
             );
         }
     }
@@ -430,22 +440,39 @@ impl Station<'_> {
         let length = self.machines[machine].waiting.len() as u64;
         if length > 0 {
             self.counters.count_queue_length(since..now, length);
-            self.counters
-                .count_queued(since..now, self.machine_weight(machine as u32, length));
+            self.counters.count_queued(
+                since..now,
+                self.machine_weight(machine as u32, since, length),
+            );
         }
     }
 
     /// Weights one machine's requests so that the counters reflect the busiest machine.
     #[inline]
-    fn machine_weight(&self, machine: u32, requests: u64) -> LoadWeight {
-        let scaled = requests.saturating_mul(self.spec.sharding.machines.into());
-        let (factor, machine) = match self.spec.sharding.balance {
+    fn machine_weight(&self, machine: u32, at: Time, requests: u64) -> LoadWeight {
+        let sharding = &self.spec.sharding;
+        let scaled = requests.saturating_mul(sharding.machines.into());
+        let has_failed = at >= self.machine_faults_start;
+
+        // A fault moves load to some machines, so only the trial can tell which is then the busiest.
+        let (factor, machines) = match sharding.balance {
+            Balance::Even if has_failed => (scaled, Some(self.machines_like(machine))),
             Balance::Even => (requests, None),
-            Balance::Ranked if machine == 0 => (scaled, None),
-            Balance::Ranked => (0, None),
-            Balance::Scattered => (scaled, Some(machine)),
+            Balance::Ranked if !has_failed => (if machine == 0 { scaled } else { 0 }, None),
+            Balance::Ranked | Balance::Scattered => (scaled, Some(MachineRange::single(machine))),
         };
-        LoadWeight { factor, machine }
+        LoadWeight { factor, machines }
+    }
+
+    /// Returns the machines whose load the faults change in the same way as that of `machine`.
+    fn machines_like(&self, machine: u32) -> MachineRange {
+        let similar = match self.spec.owner {
+            StationOwner::Namespace(index, _) => self.trial.case.namespaces[index]
+                .groups
+                .machines_like(self.spec.at, machine),
+            StationOwner::Location => None,
+        };
+        similar.unwrap_or(0..self.spec.sharding.machines).into()
     }
 
     /// Weights requests like [`Station::machine_weight`]. To reduce variance, spreads a sampled
@@ -454,15 +481,41 @@ impl Station<'_> {
     fn stratum_weight(&self, weight_key: SampleWeightKey, at: Time, requests: u64) -> LoadWeight {
         let sharding = &self.spec.sharding;
         if self.sampled.is_none() || sharding.balance == Balance::Even {
-            return self.machine_weight(sharding.machine_for(weight_key.key), requests);
+            return self.machine_weight(sharding.machine_for(weight_key.key), at, requests);
         }
 
         let relative_load = sharding.relative_load(&weight_key.stratum(self.trial, at), &(0..1));
         LoadWeight {
             factor: (requests as f64 * relative_load).round() as u64,
-            machine: None,
+            machines: None,
         }
     }
+}
+
+/// Returns when a fault first hits some machines of the replicas that `station` belongs to, or
+/// [`Time::NEVER`].
+fn machine_faults_start(trial: &Trial, station: &StationSpec) -> Time {
+    let StationOwner::Namespace(index, ServerRole::Replicas) = station.owner else {
+        return Time::NEVER;
+    };
+
+    let replicas = &trial.case.namespaces[index].placement.at;
+    let start = |fault: &Fault| {
+        replicas
+            .iter()
+            .find_map(|&at| fault.effect.machines_at(index, at))?;
+        match fault.schedule {
+            FaultSchedule::At { from, .. } => Some(from),
+            FaultSchedule::Always | FaultSchedule::Random { .. } => Some(Time::MIN),
+        }
+    };
+    trial
+        .case
+        .faults
+        .iter()
+        .filter_map(start)
+        .min()
+        .unwrap_or(Time::NEVER)
 }
 
 fn service(spec: &StationSpec, kind: ServiceKind) -> Service<'_> {

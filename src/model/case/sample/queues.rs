@@ -160,6 +160,7 @@ impl QueueBias {
 }
 
 /// An estimate of queueing and rejection risk at peak load.
+#[derive(Clone, Copy)]
 struct Congestion {
     utilization: f64,
     waiting_probability: f64,
@@ -200,6 +201,21 @@ impl<'a> QueueRules<'a> {
         }
     }
 
+    /// Names what keeps a sample from telling which of the machines of `resource` is the busiest.
+    fn unknown_skew(&self, resource: Resource) -> Option<&'static str> {
+        let sharding = self.case.queue_size(resource).sharding;
+        let mut namespaces = self.namespaces_using(resource);
+        if sharding.balance == Balance::Scattered {
+            Some("hot keys on unknown machines")
+        } else if sharding.machines > 1
+            && namespaces.any(|index| self.case.namespaces[index].groups.has_machine_faults())
+        {
+            Some("faults on some of their machines")
+        } else {
+            None
+        }
+    }
+
     /// Classifies `resource` as uncontended, busy, or unmodeled under `load`.
     pub fn model(&self, resource: Resource, load: Load) -> QueueModel {
         if load.busy == 0.0 {
@@ -208,18 +224,20 @@ impl<'a> QueueRules<'a> {
 
         let size = self.case.queue_size(resource);
         let burst = self.largest_burst(resource, load.service);
-        let congestion = Congestion::new(
-            size,
-            load.peak_busy.max(load.busy * self.peak_to_mean),
-            burst,
-        );
+        let peak_busy = load.peak_busy.max(load.busy * self.peak_to_mean);
+        let congestion = Congestion::new(size, peak_busy, burst);
         let negligible_wait = NEGLIGIBLE_WAIT * self.min_replica_delay(resource);
         let delays_fanout = self.fanout_backlog(resource) * load.service > negligible_wait;
-        let is_scattered = size.sharding.balance == Balance::Scattered;
-        if congestion.waiting_probability <= MAX_WAITING_PROBABILITY
-            && !congestion.may_reject
+
+        // If the busiest machine is unknown, it may have all of the load.
+        let unknown_skew = self.unknown_skew(resource);
+        let worst = match unknown_skew {
+            Some(_) => Congestion::new(size, peak_busy * f64::from(size.sharding.machines), burst),
+            None => congestion,
+        };
+        if worst.waiting_probability <= MAX_WAITING_PROBABILITY
+            && !worst.may_reject
             && !delays_fanout
-            && !is_scattered
         {
             return QueueModel::Uncontended;
         }
@@ -236,8 +254,8 @@ impl<'a> QueueRules<'a> {
         let mean_wait =
             congestion.waiting_probability * load.service / (2.0 * (size.concurrency - load.busy));
 
-        let reason = if is_scattered {
-            "with hot keys on unknown machines".to_owned()
+        let reason = if let Some(cause) = unknown_skew {
+            format!("with {cause}")
         } else if let Some(feature) = self.constraints.worst_non_poisson_feature(min_severity) {
             format!("with {feature}")
         } else if is_near_limit && !follows_load {
@@ -268,7 +286,7 @@ impl<'a> QueueRules<'a> {
             },
         ) {
             QueueImpact::Overload
-        } else if is_near_limit || is_scattered || self.waits_change_traffic() {
+        } else if is_near_limit || unknown_skew.is_some() || self.waits_change_traffic() {
             QueueImpact::Traffic
         } else {
             QueueImpact::Timing

@@ -104,6 +104,14 @@ impl ReplicaGroup<'_> {
             .map(|replica| (self.election_timeout(context, replica, rules), replica))
             .min()?;
 
+        // A failed node led thousands of ranges, whose elections spread them over its peers.
+        let mut peers = self.preferred_leaders.iter().copied();
+        let candidate = if self.preferred_leaders.contains(&candidate) {
+            peers.find(|&peer| self.can_lead(context, peer))?
+        } else {
+            candidate
+        };
+
         let mut round_trips: Vec<Duration> = self
             .reachable_voters(context, candidate, rules)
             .map(|voter| self.base_round_trip(context, candidate, voter))

@@ -78,25 +78,35 @@ impl ReplicaGroup<'_> {
         }
     }
 
-    /// Returns a caught-up, electable replica in the preferred location that can reach the leader.
-    /// Returns `None` if the leader is already in that location or can no longer lead.
+    /// Returns a caught-up replica that is preferred over the leader and can reach it. Returns `None`
+    /// if the leader can no longer lead.
     fn preferred_successor(&self, context: &Context) -> Option<ReplicaIx> {
-        let electable = self.spec.policy.election()?.electable;
-        let preferred = self
-            .placement
-            .enclosing_location(self.spec.policy.initial_leader()?);
-        let leader = self.leader()?;
-        if self.placement.enclosing_location(leader) == preferred || !self.can_lead(context, leader)
-        {
-            return None;
-        }
-
-        self.placement.replicas().find(|&replica| {
-            electable.contains(replica)
-                && self.placement.enclosing_location(replica) == preferred
-                && !self.membership[replica].is_catching_up()
+        let leader = self
+            .leader()
+            .filter(|&leader| self.can_lead(context, leader))?;
+        self.preferred_over(leader)?.into_iter().find(|&replica| {
+            !self.membership[replica].is_catching_up()
                 && self.can_lead(context, replica)
                 && self.can_query(context, replica, leader)
+        })
+    }
+
+    /// Lists the electable replicas that should lead instead of `leader`, best first. Unless leaders
+    /// are balanced, any in the initial leader's location will do.
+    fn preferred_over(&self, leader: ReplicaIx) -> Option<Vec<ReplicaIx>> {
+        if !self.preferred_leaders.is_empty() {
+            let preferred = self.preferred_leaders.iter().copied();
+            return Some(preferred.take_while(|&replica| replica != leader).collect());
+        }
+
+        let electable = self.spec.policy.election()?.electable;
+        let location = self.placement.enclosing_location(self.initial_leader()?);
+        let is_there = |replica| self.placement.enclosing_location(replica) == location;
+        let replicas = self.placement.replicas();
+        (!is_there(leader)).then(|| {
+            replicas
+                .filter(|&replica| electable.contains(replica) && is_there(replica))
+                .collect()
         })
     }
 }

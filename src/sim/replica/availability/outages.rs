@@ -34,6 +34,13 @@ impl ReplicaHandler<'_, '_> {
             }
             FaultEffect::Replicas { namespaces, at, .. } => {
                 if namespaces.contains(&self.group.id.namespace) {
+                    let is_hit = |&location: &LocationIx| {
+                        self.group
+                            .spec
+                            .groups
+                            .is_hit(self.group.id.group, effect, location)
+                    };
+                    let at: &[LocationIx] = &Vec::from_iter(at.iter().copied().filter(is_hit));
                     match self.group.spec.restart_after {
                         // An always-on fault models a permanent condition, so no restart clears it.
                         Some(delay) if !matches!(fault.schedule, FaultSchedule::Always) => {
