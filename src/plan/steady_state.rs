@@ -204,24 +204,28 @@ fn last_writers(case: &Case, index: NamespaceIx) -> impl Iterator<Item = &Client
 /// Returns how long it takes until the right keys of a namespace exist.
 ///
 /// A steady start gives every key the same chance. That's exact, and the result is zero, unless some
-/// keys are more likely than others to lose their value rather than get one. No lead can correct any
-/// other start that deletes undo, unless the scenario asks about that beginning with a `duration`.
+/// keys are more likely than others to lose their value rather than get one. Deletes undo any other
+/// start, unless the scenario asks about that beginning with a `duration`.
 pub fn existence_settling_time(case: &Case, index: NamespaceIx) -> Duration {
     let index = case.ultimate_source(index);
     if case.starts_cold || !can_start_early(case, index) {
         return Duration::ZERO;
     }
-    if initial_values(case, index).is_none() {
-        let is_undone = case.plan.is_auto_sized && case.writers(index).any(deletes);
-        return if is_undone {
-            Duration::MAX
-        } else {
-            Duration::ZERO
-        };
-    }
-
     let stores_values = |group: &&ClientGroup| permanent_writes_per_second(group) > 0.0;
     let removes_values = |group: &&ClientGroup| group.expires.is_some() || deletes(group);
+
+    if initial_values(case, index).is_none() {
+        let is_undone = case.plan.is_auto_sized && case.writers(index).any(deletes);
+        return match (
+            is_undone,
+            case.writers(index).any(|group| stores_values(&group)),
+        ) {
+            (false, _) => Duration::ZERO,
+            (true, true) => time_to_rewrite(case, index),
+            // Waiting for an empty store would leave nothing to measure.
+            (true, false) => Duration::MAX,
+        };
+    }
 
     let is_uneven = last_writers(case, index)
         .filter(stores_values)

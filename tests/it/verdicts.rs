@@ -268,7 +268,7 @@ fn deletes_start_in_steady_state() {
 /// Deletes take days to remove these keys. Their not-found results aren't cached, so in the long run
 /// the hit ratio is at most 46%, the origin serves half of the reads, and storage costs less.
 #[test]
-fn start_that_deletes_will_undo_decides_nothing_that_depends_on_it() {
+fn start_that_deletes_will_undo_passes_nothing_that_depends_on_it() {
     let text = "require = ['hit_ratio > 70%', 'not_found < 10%', 'utilization < 30%', 'cost > $15']\n\
                 [namespace.kv]\n\
                 keys = { count = 200, size = '100MB' }\n\
@@ -291,7 +291,11 @@ fn start_that_deletes_will_undo_decides_nothing_that_depends_on_it() {
         "--set client.users.writes=1/h --set kv.keys.existing=100%",
         "--set client.users.writes=1/h --set kv.keys.existing=99%",
     ] {
-        assert_eq!(statuses(start), ["inconclusive"; 4], "{start}");
+        let statuses = statuses(start);
+        assert!(
+            statuses.iter().all(|status| status != "pass"),
+            "{statuses:?} with {start}"
+        );
     }
 
     // With a duration, the scenario asks about its beginning.

@@ -9,12 +9,12 @@ use edgelag_model::case::{Case, MetricKey, Namespace, OpLabel, Phase, Stage};
 use edgelag_model::price::{CostItem, MONTH, Price};
 use edgelag_model::topology::Location;
 use edgelag_model::workload::OpKind;
+use edgelag_plan::existence_settling_time;
 use edgelag_sim::counters::NamespaceCounters;
 use edgelag_stats::{TrialEstimate, UNSEEN_EVENTS, estimate_ratio};
 
 use super::row::SummaryRow;
 use super::scope_table::ScopeTable;
-use super::shortfall::has_unsettled_keys;
 use crate::incidents::phases::Phases;
 use crate::scope::Scope;
 use crate::trials::{CaseTrials, EffectiveSample, per_trial};
@@ -85,7 +85,7 @@ pub(super) fn rows(whole_run: &CaseTrials, phases: &Phases) -> Vec<SummaryRow> {
         let mut indices = namespaces
             .iter()
             .map(|&index| NamespaceIx::from_position(index));
-        if indices.any(|index| has_unsettled_keys(case, index)) {
+        if indices.any(|index| starts_with_other_keys(case, index)) {
             cover_empty_store(&mut rows);
         }
         rows
@@ -171,6 +171,12 @@ fn add_bills(table: &mut ScopeTable, bills: &[Bill], unseen: &Bill) {
     }
 }
 
+/// Returns true if other keys exist in the long run than when a trial starts, which is when it measures
+/// its storage.
+fn starts_with_other_keys(case: &Case, index: NamespaceIx) -> bool {
+    existence_settling_time(case, index) > Duration::ZERO
+}
+
 /// Extends a bill's intervals down to what it would be if no key had a value.
 fn cover_empty_store(rows: &mut [SummaryRow]) {
     let is_for_values =
@@ -237,7 +243,7 @@ fn unseen_bill(trials: &CaseTrials, index: usize, seconds: f64) -> Bill {
     let index = NamespaceIx::from_position(index);
     let trial_seconds = seconds / trial_counters.len() as f64;
     let unseen = |item| {
-        let is_unsettled = VALUE_ITEMS.contains(&item) && has_unsettled_keys(case, index);
+        let is_unsettled = VALUE_ITEMS.contains(&item) && starts_with_other_keys(case, index);
         if is_unsettled && item == CostItem::Storage {
             let all_values = namespace.catalog.count() as f64 * namespace.catalog.mean_size();
             return (all_values - seen(item)).max(0.0);

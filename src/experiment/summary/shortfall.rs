@@ -224,10 +224,12 @@ impl Shortfall {
         let case = trials.case;
         let rate = case.operations() / case.simulated_span().as_secs_f64();
         for index in case.namespace_indices() {
-            // A longer lead would force a sample, which says less about all the other metrics.
+            // A longer lead would force a sample, which says less about all the other metrics. But if
+            // a drift already asks for one, it might as well be enough.
             let needed = existence_settling_time(case, index);
-            if has_unsettled_keys(case, index) && rate * needed.as_secs_f64() <= DEFAULT_OPERATIONS
-            {
+            let is_worthwhile = rate * needed.as_secs_f64() <= DEFAULT_OPERATIONS
+                || (self.lead > Duration::ZERO && needed != Duration::MAX);
+            if has_unsettled_keys(case, index) && is_worthwhile {
                 self.lead = self.lead.max(needed);
             }
         }
@@ -278,7 +280,7 @@ impl Shortfall {
 }
 
 /// Returns true if the trials began too late for the right keys of a namespace to exist.
-pub(super) fn has_unsettled_keys(case: &Case, index: NamespaceIx) -> bool {
+fn has_unsettled_keys(case: &Case, index: NamespaceIx) -> bool {
     existence_settling_time(case, index) > Time::ZERO.since(case.plan.namespaces[index].starts_at)
 }
 
