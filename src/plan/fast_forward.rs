@@ -44,6 +44,7 @@ pub(crate) fn plan(
     Some(FastForward {
         case: shorten(case, unplanned, &plateaus),
         misses_writes_from: faults.map(|times| times.start).min().filter(|_| has_writes),
+        shows_lost_writes: matches!(&case.faults[..], [fault] if !fault.effect.loses_disk()),
         plateaus,
     })
 }

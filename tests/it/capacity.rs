@@ -84,7 +84,11 @@ fn caches_absorb_some_peak_load() {
 #[ignore = "slow"]
 fn overload_leaves_backlog_at_any_scale() {
     for scale in [1, 100] {
-        let options = format!("--set traffic={scale}x --set machines={}", 10 * scale);
+        let options = format!(
+            "--set traffic={scale}x --set machines={} --set kv.keys={}",
+            10 * scale,
+            1_000_000 * scale
+        );
         let results = run(
             &format!("{STORE}\npeak.sale = {{ for = '1h', factor = 3 }}"),
             &options,
@@ -126,8 +130,8 @@ fn hot_key_loads_one_machine() {
     }
 }
 
-/// Under Zipf 1, the hottest of 100,000 keys gets 8.27% of the reads. A hash adds a tenth of the
-/// rest to its machine, for 17.4% in all. Round-robin placement would give only 16.2%.
+/// Under Zipf 1, the hottest of 100,000 keys gets 8.27% of the reads. In 3,000 random assignments, the
+/// 90th percentile of the busiest machine's share is 20.1%. Round-robin placement would give 16.2%.
 #[test]
 #[ignore = "slow"]
 fn hottest_key_shares_its_machine_with_other_hot_keys() {
@@ -138,7 +142,7 @@ fn hottest_key_shares_its_machine_with_other_hot_keys() {
     for options in ["--set sample=off", "--duration 10min --set sample=100000"] {
         let results = run(&scenario, &format!("--trials 6 {options}"));
         let utilization = value(&results, "utilization");
-        assert!((utilization / 0.698 - 1.0).abs() < 0.02, "{utilization}");
+        assert!((utilization / 0.804 - 1.0).abs() < 0.02, "{utilization}");
     }
 }
 
@@ -246,18 +250,27 @@ fn clients_fail_over_to_region_without_clients() {
 fn cluster_size_is_replicas_times_machines() {
     let cluster = |nodes: &str| {
         format!(
-        "namespace.kv = {{ keys = 12_000, system = 'cassandra-local-quorum', concurrency = 1, service.write = '10ms', {nodes} }}
+        "namespace.kv = {{ keys = 1_200_000, system = 'cassandra-local-quorum', concurrency = 1, service.write = '10ms', {nodes} }}
         client.app = {{ at = 'FRA', writes = '100/s' }}"
     )
     };
 
-    let advice = check_error(&cluster("replicas.FRA = 12, replication.quorum.n = 3"));
+    let advice = check_error(&cluster(
+        "replicas = { FRA = 12, IAD = 12 }, replication.quorum.n = 3",
+    ));
     assert!(
         advice.contains("list 3 replicas and set machines = 4"),
         "{advice}"
     );
-    let results = run(&cluster("replicas.FRA = 3, machines = 4"), "--trials 4");
-    assert_covers(metric(&results, "utilization"), 0.25);
+    for nodes in [
+        "replicas.FRA = 3, machines = 4",
+        "replicas.FRA = 12, replication.quorum.n = 3",
+    ] {
+        assert_covers(
+            metric(&run(&cluster(nodes), "--trials 20"), "utilization"),
+            0.25,
+        );
+    }
 }
 
 #[test]

@@ -56,6 +56,7 @@ mod library;
 /// City names in scenarios and results.
 mod locations;
 /// Settings and commands that are incompatible with write merging.
+mod machines;
 mod merging;
 /// Incidents at production rates, which are sampled or fast-forwarded.
 mod plateaus;

@@ -381,8 +381,14 @@ fn lacks_missed_writes(case: &Case) -> bool {
     let selectors = case.thresholds.iter().map(|threshold| &threshold.selector);
     let mut selectors = selectors.chain(case.objective.iter().map(|objective| &objective.selector));
 
-    fast_forward.any(|fast_forward| fast_forward.misses_writes_from.is_some())
-        && selectors.any(|selector| selector.metric.depends_on_missed_writes())
+    fast_forward.any(|fast_forward| {
+        fast_forward.misses_writes_from.is_some()
+            && selectors.any(|selector| {
+                selector
+                    .metric
+                    .depends_on_missed_writes(fast_forward.shows_lost_writes)
+            })
+    })
 }
 
 /// Returns the time that the trials lacked, including the time to outlast each threshold on a

@@ -9,6 +9,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
+use itertools::Itertools;
+
 use edgelag_base::{Duration, LocationIx, NamespaceIx, Time};
 use edgelag_model::case::{Case, ClientGroup, Episode, Namespace, TimeGrid};
 use edgelag_model::faults::{FaultEffect, LinkEnds};
@@ -138,11 +140,14 @@ pub(crate) fn outages(
     }
 
     let pooled = per_trial(&series, |series| pool_cohorts(series, locations));
-    let all_keys = measure(&Vec::from_iter(pooled.iter().map(Vec::as_slice)));
+    let all_keys = measure(&pooled.iter().map(Vec::as_slice).collect_vec());
     let worst = |(episode, all_keys)| {
         worst_cohort(
             all_keys,
-            &Vec::from_iter(cohorts.iter().map(|outages| &outages[episode])),
+            &cohorts
+                .iter()
+                .map(|outages| &outages[episode])
+                .collect_vec(),
         )
     };
     all_keys.into_iter().enumerate().map(worst).collect()
@@ -165,11 +170,10 @@ fn pool_cohorts(series: &[RequestSeries], locations: usize) -> Vec<RequestSeries
 /// Losing one of 50 primaries fails only 2% of the requests, but those keys are down all the same.
 fn worst_cohort(all_keys: Outage, cohorts: &[&Outage]) -> Outage {
     let lower_bound = |outage: &Outage| outage.worst.range().0;
-    let down = Vec::from_iter(
-        cohorts
-            .iter()
-            .filter(|outage| outage.worst.seconds.value > 0.0),
-    );
+    let down = cohorts
+        .iter()
+        .filter(|outage| outage.worst.seconds.value > 0.0)
+        .collect_vec();
     let longest = down.iter().max_by(|a, b| {
         let by_value = a.worst.seconds.value.total_cmp(&b.worst.seconds.value);
         lower_bound(a).total_cmp(&lower_bound(b)).then(by_value)
@@ -177,7 +181,8 @@ fn worst_cohort(all_keys: Outage, cohorts: &[&Outage]) -> Outage {
 
     let mut outage = match longest {
         Some(&&longest)
-            if down.len() < cohorts.len() || lower_bound(longest) > all_keys.worst.range().1 =>
+            if down.len() < cohorts.len()
+                || lower_bound(longest) > all_keys.worst.seconds.value =>
         {
             Outage {
                 key_fraction: down.iter().map(|outage| outage.key_fraction).sum(),

@@ -49,6 +49,7 @@ pub(crate) struct SkippedTime {
     /// The metrics that can't improve until then.
     worsening_metrics: Vec<MetricName>,
     misses_writes_from: Option<Time>,
+    shows_lost_writes: bool,
     catch_up: Option<CatchUp>,
     /// Whether a recovery was still under way when a plateau began.
     recovers_in_plateau: bool,
@@ -85,7 +86,9 @@ impl SkippedTime {
             let last_bin = *phases.bins(phases.segments(phase)).last()?;
             Some((phase.clone(), phases.grid.bin_times(last_bin).end))
         };
+        let first_rejection = first_rejection(trials, phases);
         SkippedTime {
+            shows_lost_writes: fast_forward.shows_lost_writes && first_rejection.is_none(),
             phase_ends: phases.iter().filter_map(phase_end).collect(),
             unsteady,
             worsens_until: turning_point.map(|(plateau, _)| plateau.times.start),
@@ -93,7 +96,7 @@ impl SkippedTime {
             misses_writes_from: fast_forward
                 .misses_writes_from
                 .into_iter()
-                .chain(first_rejection(trials, phases))
+                .chain(first_rejection)
                 .min(),
             catch_up: fast_forward
                 .misses_writes_from
@@ -118,7 +121,8 @@ impl SkippedTime {
         let blocking = self.catch_up.filter(|catch_up| catch_up.holds_up_requests);
         if lasts_past(blocking.map(|catch_up| catch_up.starts_at))
             && metric != MetricKey::UTILIZATION
-            || lasts_past(self.misses_writes_from) && metric.depends_on_missed_writes()
+            || lasts_past(self.misses_writes_from)
+                && metric.depends_on_missed_writes(self.shows_lost_writes)
         {
             return Support::MissedWrites;
         }

@@ -28,6 +28,8 @@ pub struct FastForward {
     /// When the first fault starts, if there are writes. From then on, what the replicas hold can
     /// depend on writes that the shortened case skips.
     pub misses_writes_from: Option<Time>,
+    /// Whether writes can be lost only as the fault starts, which no skipped time changes.
+    pub shows_lost_writes: bool,
 }
 
 /// A period without any scheduled change, of which only one window is simulated.

@@ -11,7 +11,7 @@ use itertools::Itertools;
 
 use edgelag_base::{GroupIx, KeyId, LocationIx, NamespaceIx, ReplicaIx, RngStream};
 
-use crate::case::{Case, Namespace};
+use crate::case::{Case, ClientGroup, Namespace};
 use crate::faults::FaultEffect;
 use crate::replication::KeyLayout;
 use crate::station::Sharding;
@@ -73,9 +73,12 @@ impl GroupLayout {
     pub fn new<P>(case: &Case<P>, index: NamespaceIx) -> Option<GroupLayout> {
         let namespace = &case.namespaces[index];
         let leaders = namespace.policy.balanced_leaders();
+
+        // Only a fault needs successors. But a token covers one group, so faults must not change those.
+        let has_tokens = case.clients(index).any(ClientGroup::has_position_token);
         let mut layout = GroupLayout {
             splits: machine_splits(case, index),
-            successors: if namespace.has_faults {
+            successors: if namespace.has_faults || has_tokens {
                 leaders.len().saturating_sub(1).max(1)
             } else {
                 1

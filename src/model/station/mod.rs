@@ -16,6 +16,7 @@ use edgelag_base::dist::{Dist, PointMass};
 use edgelag_base::math::exp;
 use edgelag_base::{Duration, LocationIx, NamespaceIx, PeekedMap};
 
+pub(crate) use sharding::Bucket;
 pub use sharding::{Balance, Sharding};
 
 edgelag_base::named! {

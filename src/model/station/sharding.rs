@@ -9,9 +9,7 @@ use std::sync::Arc;
 
 use itertools::Itertools;
 
-use edgelag_base::{KeyId, RngStream, Time};
-
-use crate::workload::Popularity;
+use edgelag_base::{KeyId, RngStream};
 
 /// How a station's keys are split across machines.
 #[derive(Clone, Debug)]
@@ -41,18 +39,17 @@ impl Sharding {
         assignment: None,
     };
 
-    /// Shards keys across `machines` machines once per hash in `hashes`, with the luck of a bad day:
+    /// Shards the keys in `buckets` across `machines` machines once per hash in `hashes`, with the luck of a bad day:
     /// of many salts, the one whose busiest machine is at the 90th percentile.
     pub(crate) fn unlucky(
-        popularity: &Popularity,
+        buckets: &[Bucket],
         machines: u32,
         hashes: &[RngStream],
     ) -> Vec<Sharding> {
         const SALTS: u64 = 100;
         const UNLUCKY_RANK: usize = 89;
 
-        let buckets = Bucket::list(popularity);
-        let deciding = Bucket::head(&buckets, machines, Accuracy::CHOICE);
+        let deciding = Bucket::head(buckets, machines, Accuracy::CHOICE);
         let highest_load = |salt: u64| {
             let counts = hashes
                 .iter()
@@ -67,7 +64,7 @@ impl Sharding {
         salts.sort_by(|(a, _), (b, _)| a.total_cmp(b));
         let (_, salt) = salts[UNLUCKY_RANK];
 
-        let counted = Bucket::head(&buckets, machines, Accuracy::LOAD);
+        let counted = Bucket::head(buckets, machines, Accuracy::LOAD);
         let shard = |hash: &RngStream| Sharding {
             machines,
             balance: Balance::Ranked,
@@ -107,22 +104,6 @@ impl Sharding {
             assignment.keys_below(keys.end, machines) - assignment.keys_below(keys.start, machines)
         };
         owned_keys / keys.len() as f64 / even_fraction
-    }
-
-    /// Estimates the max-to-mean ratio of request rates across machines. Returns 1 if the busiest
-    /// machine is unknown.
-    pub fn imbalance(&self, popularity: &Popularity) -> f64 {
-        if self.balance != Balance::Ranked {
-            return 1.0;
-        }
-
-        let (mut on_busiest, mut total) = (0.0, 0.0);
-        for Bucket { keys, per_key } in Bucket::list(popularity) {
-            let fraction = per_key * keys.len() as f64;
-            on_busiest += fraction * self.relative_load(&keys, &(0..1));
-            total += fraction;
-        }
-        on_busiest / total
     }
 }
 
@@ -188,11 +169,11 @@ impl Assignment {
     }
 }
 
-/// Consecutive keys that are about equally popular.
-struct Bucket {
-    keys: Range<u32>,
-    /// The fraction of requests that go to each key.
-    per_key: f64,
+/// Consecutive keys that cause about the same work.
+pub(crate) struct Bucket {
+    pub(crate) keys: Range<u32>,
+    /// The fraction of the work that each key causes.
+    pub(crate) per_key: f64,
 }
 
 /// Limits how many keys are hashed for a purpose.
@@ -217,27 +198,6 @@ impl Accuracy {
 }
 
 impl Bucket {
-    /// Divides all keys into buckets, in order.
-    fn list(popularity: &Popularity) -> Vec<Bucket> {
-        /// A bucket that starts at key k holds about k divided by this many keys.
-        const RESOLUTION: u32 = 16;
-
-        let count = popularity.count();
-        let next = |&start: &u32| start.checked_add((start / RESOLUTION).max(1));
-        let starts = std::iter::successors(Some(0), next).take_while(|&start| start < count);
-        let boundaries = starts
-            .chain(popularity.bucket_starts())
-            .chain([count])
-            .sorted()
-            .dedup();
-
-        let bucket = |(start, end): (u32, u32)| Bucket {
-            keys: start..end,
-            per_key: popularity.fraction(KeyId(u32::midpoint(start, end - 1)), Time::ZERO),
-        };
-        boundaries.tuple_windows().map(bucket).collect()
-    }
-
     /// Drops the last `buckets`, as far as any hash spreads their requests evenly enough.
     fn head(buckets: &[Bucket], machines: u32, accuracy: Accuracy) -> &[Bucket] {
         let mut variance = 0.0;
@@ -269,7 +229,7 @@ fn count_keys(hash: RngStream, machines: u32, buckets: &[Bucket]) -> Vec<Vec<u32
     buckets.iter().map(count).collect()
 }
 
-/// Returns the fraction of requests that each slot gets from `buckets`.
+/// Returns the fraction of the work that each slot gets from `buckets`.
 fn loads(buckets: &[Bucket], counts: &[Vec<u32>], machines: u32) -> Vec<f64> {
     let mut loads = vec![0.0; machines as usize];
     for (bucket, counts) in buckets.iter().zip(counts) {
@@ -278,71 +238,4 @@ fn loads(buckets: &[Bucket], counts: &[Vec<u32>], machines: u32) -> Vec<f64> {
         }
     }
     loads
-}
-
-#[cfg(test)]
-mod tests {
-    use rand::RngExt;
-
-    use super::*;
-    use crate::workload::PopularitySpec;
-
-    fn shard(popularity: &Popularity, machines: u32) -> Sharding {
-        Sharding::unlucky(popularity, machines, &[RngStream::for_trial(0, 0)]).remove(0)
-    }
-
-    /// Adds up every key's requests, relative to an even split.
-    fn exact_loads(
-        popularity: &Popularity,
-        machines: u32,
-        mut machine_for: impl FnMut(KeyId) -> u32,
-    ) -> Vec<f64> {
-        let mut loads = vec![0.0; machines as usize];
-        for key in (0..popularity.count()).map(KeyId) {
-            loads[machine_for(key) as usize] +=
-                f64::from(machines) * popularity.fraction(key, Time::ZERO);
-        }
-        loads
-    }
-
-    #[test]
-    fn predicted_load_matches_a_count_of_every_key() {
-        for (exponent, keys) in [(0.0, 1_000), (0.0, 200_000), (0.5, 50_000), (1.0, 50_000)] {
-            let popularity = PopularitySpec::Zipf(exponent).for_key_count(keys).unwrap();
-            for machines in [2, 5, 48, 200] {
-                let sharding = shard(&popularity, machines);
-                let loads = exact_loads(&popularity, machines, |key| sharding.machine_for(key));
-
-                let busiest = loads.iter().copied().fold(0.0, f64::max);
-                let context = format!("{keys} keys, Zipf {exponent}, {machines} machines");
-                assert!(loads[0] > 0.99 * busiest, "{context}");
-                assert!(
-                    (sharding.imbalance(&popularity) / loads[0] - 1.0).abs() < 0.01,
-                    "{context}"
-                );
-            }
-        }
-    }
-
-    #[test]
-    fn busiest_machine_is_at_the_90th_percentile_of_random_assignments() {
-        const ASSIGNMENTS: usize = 400;
-
-        let mut rng = RngStream::for_trial(1, 0).rng();
-        for (exponent, keys, machines) in [(0.0, 1_000, 50), (0.9, 2_000, 4), (1.2, 500, 12)] {
-            let popularity = PopularitySpec::Zipf(exponent).for_key_count(keys).unwrap();
-            let chosen = shard(&popularity, machines).imbalance(&popularity);
-
-            let mut luckier = 0;
-            for _ in 0..ASSIGNMENTS {
-                let loads = exact_loads(&popularity, machines, |_| rng.random_range(0..machines));
-                luckier += usize::from(loads.iter().all(|&load| load <= chosen * 1.0001));
-            }
-            let percentile = luckier as f64 / ASSIGNMENTS as f64;
-            assert!(
-                (0.8..0.98).contains(&percentile),
-                "Zipf {exponent}: {percentile}"
-            );
-        }
-    }
 }

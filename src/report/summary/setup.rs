@@ -685,23 +685,30 @@ fn fault_target(case: &Case, incident: &Incident) -> String {
 struct MachineCounts {
     hit: Option<u32>,
     total: Option<u32>,
+    hits_several_replicas: bool,
 }
 
 impl MachineCounts {
     fn new<'a>(alternatives: impl Iterator<Item = (&'a Case, &'a Incident)>) -> MachineCounts {
         let (mut hit, mut totals) = (Vec::new(), Vec::new());
+        let mut hits_several_replicas = false;
         for (case, incident) in alternatives {
             for index in case.namespace_indices() {
                 let faults = case.faults_affecting(index).map(|(_, fault)| fault);
                 for fault in faults.filter(|fault| fault.name == incident.name) {
                     hit.push(fault.effect.machines());
                     totals.push(case.namespaces[index].machines());
+
+                    let replicas = case.namespaces[index].placement.at.iter();
+                    let is_hit = |&&at: &&LocationIx| fault.effect.machines_at(index, at).is_some();
+                    hits_several_replicas |= replicas.filter(is_hit).count() > 1;
                 }
             }
         }
         MachineCounts {
             hit: hit.into_iter().all_equal_value().ok().flatten(),
             total: totals.into_iter().all_equal_value().ok(),
+            hits_several_replicas,
         }
     }
 }
@@ -712,11 +719,18 @@ fn format_fault(kind: FaultKind, locations: &str, machines: MachineCounts) -> St
     } else {
         "down"
     };
+    let each = if machines.hits_several_replicas {
+        " per replica"
+    } else {
+        ""
+    };
     match (machines.hit, machines.total) {
         (Some(hit), Some(total @ 2..)) => {
-            return format!("{hit} of {total} machines in {locations} {state}");
+            return format!("{hit} of {total} machines{each} in {locations} {state}");
         }
-        (Some(hit), _) => return format!("{} in {locations} {state}", pluralize(hit, "machine")),
+        (Some(hit), _) => {
+            return format!("{}{each} in {locations} {state}", pluralize(hit, "machine"));
+        }
         (None, Some(total @ 2..)) if kind == FaultKind::ReplicaDown => {
             return format!("replica of {total} machines in {locations} down");
         }

@@ -149,7 +149,7 @@ impl Topic {
             [
                 "namespace",
                 _,
-                "machines" | "concurrency" | "service" | "queue",
+                "machines" | "layout" | "concurrency" | "service" | "queue",
                 ..,
             ]
             | [

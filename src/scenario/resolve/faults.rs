@@ -346,7 +346,7 @@ impl EffectResolver<'_, '_> {
                 at: self.resolve_locations(&site.at),
                 added: site.added.unwrap_or(Duration::ZERO),
                 factor: site.factor.unwrap_or(1.0),
-                machines: site.machines,
+                machines: site.machine_count,
             }),
             FaultKindSpec::Clock(clock) => PendingEffect::Resolved(FaultEffect::Clock {
                 at: self.resolve_locations(&clock.at),
@@ -444,7 +444,7 @@ impl EffectResolver<'_, '_> {
             namespaces: namespaces.into_iter().collect(),
             at: at.into_iter().collect(),
             disk: spec.disk,
-            machines: spec.machines,
+            machines: spec.machine_count,
         }
     }
 
@@ -473,17 +473,23 @@ fn check_parameters(kind_spec: &FaultKindSpec) -> Result<(), InputError> {
     match kind_spec {
         FaultKindSpec::LinkSlow(link) => check_slowdown("link", link.added, link.factor),
         FaultKindSpec::SiteSlow(SlowSiteSpec {
-            machines: Some(0), ..
+            machine_count: Some(0),
+            ..
         })
         | FaultKindSpec::ReplicaDown(ReplicaDownSpec {
-            machines: Some(0), ..
-        }) => Err(InputError::new("`machines` is 0; it must be at least 1")),
+            machine_count: Some(0),
+            ..
+        }) => Err(InputError::new(
+            "`machine_count` is 0; it must be at least 1",
+        )),
         FaultKindSpec::SiteSlow(SlowSiteSpec {
-            machines: Some(_),
+            machine_count: Some(_),
             added: Some(_),
             ..
-        }) => Err(InputError::new("`machines` and `added` cannot be combined")
-            .help("use `factor` to slow some machines, or `added` to delay a whole location")),
+        }) => Err(
+            InputError::new("`machine_count` and `added` cannot be combined")
+                .help("use `factor` to slow some machines, or `added` to delay a whole location"),
+        ),
         FaultKindSpec::SiteSlow(site) => check_slowdown("site", site.added, site.factor),
         FaultKindSpec::Clock(clock) => check_clock(clock),
         FaultKindSpec::SiteDown(SiteDownSpec {

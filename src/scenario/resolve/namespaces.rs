@@ -508,7 +508,7 @@ mod tests {
         );
 
         let regional = "quorum = { r = 1, w = 1, scope = 'local' }";
-        let limit = "read repair, hints, hedged reads, regions and sloppy quorums support at most \
+        let limit = "read repair, hints, hedged reads, regions, ranges and sloppy quorums support at most \
                      64 replicas";
         assert!(errors(regional, 64).is_empty());
         assert_eq!(errors(regional, 65), [limit]);

@@ -5,8 +5,10 @@
 //! location, shared across namespaces. Otherwise, its `service` overrides the service times of each
 //! namespace's dedicated stations, and its `concurrency` and `queue` apply only to replicas.
 
+use itertools::Itertools;
+
 use edgelag_base::{LocationIx, NamespaceIx, ReplicaIx, Spanned, StationIx};
-use edgelag_model::case::{Case, GroupLayout, StationTable};
+use edgelag_model::case::{Case, ClientGroup, GroupLayout, StationTable};
 use edgelag_model::faults::FaultEffect;
 use edgelag_model::station::{
     ServerRole, ServiceKind, ServiceSpec, ServiceTimes, Sharding, StationOwner, StationSpec,
@@ -187,10 +189,14 @@ pub(super) fn set_stations(
             .value()
             .copied()
             .unwrap_or(1);
-        let sharding = Sharding::for_replicas(case, index, machines);
+        let owner = StationOwner::Namespace(index, ServerRole::Replicas);
+        let servers = builder.stations[first_station..]
+            .iter()
+            .find(|station| station.owner == owner);
+        let sharding = Sharding::for_replicas(case, index, machines, servers);
         let replicas = &case.namespaces[index].placement.at;
         for station in &mut builder.stations[first_station..] {
-            if station.owner == StationOwner::Namespace(index, ServerRole::Replicas)
+            if station.owner == owner
                 && let Some(replica) = replicas.iter().position(|&at| at == station.at)
             {
                 station.sharding = sharding[replica].clone();
@@ -210,7 +216,7 @@ pub(super) fn set_groups(case: &mut UnplannedCase, file: &ScenarioFile) -> Resul
             .iter()
             .filter(|fault| fault.name == *name.get_ref());
         errors.extend(
-            parts.find_map(|fault| missing_machines(case, &fault.effect, spec.what.span())),
+            parts.find_map(|fault| machine_fault_error(case, &fault.effect, spec.what.span())),
         );
     }
 
@@ -231,37 +237,76 @@ pub(super) fn set_groups(case: &mut UnplannedCase, file: &ScenarioFile) -> Resul
     Diagnostics::check(errors)
 }
 
-/// Rejects a fault that hits more machines than its replicas have.
-fn missing_machines(
+/// Rejects a fault on some machines that can't be simulated in one of the namespaces that it hits.
+fn machine_fault_error(
     case: &UnplannedCase,
     effect: &FaultEffect,
     span: SourceRange,
 ) -> Option<Diagnostic> {
-    let failed = effect.machines()?;
-    let mut namespaces = (0..)
-        .map(NamespaceIx)
-        .zip(&case.namespaces)
-        .filter(|(index, namespace)| {
-            let mut replicas = namespace.placement.at.iter();
-            replicas.any(|&at| effect.machines_at(*index, at).is_some())
-        })
-        .peekable();
-    if namespaces.peek().is_none() {
-        let message = "`machines` has no effect: there are no replicas at these locations";
-        return Some(Diagnostic::new_with_help(message, span, "remove it"));
+    let count = effect.machines()?;
+    let error =
+        |message: String, help| Some(Diagnostic::new_with_help(message, span.clone(), help));
+
+    let mut is_any_hit = false;
+    for (index, namespace) in (0..).map(NamespaceIx).zip(&case.namespaces) {
+        let replicas = namespace.placement.at.iter().copied();
+        let hit = replicas
+            .filter(|&at| effect.machines_at(index, at).is_some())
+            .collect_vec();
+        if hit.is_empty() {
+            continue;
+        }
+        is_any_hit = true;
+
+        let (name, machines) = (&namespace.name, namespace.machines());
+        if count > machines {
+            let message =
+                format!("the fault hits {count} machines per replica, but `{name}` has {machines}");
+            return error(message, "to hit several replicas, list them in `at`");
+        }
+
+        let has_own_servers = |&at: &LocationIx| {
+            let owner = StationOwner::Namespace(index, ServerRole::Replicas);
+            case.stations
+                .iter()
+                .any(|station| station.at == at && station.owner == owner)
+        };
+        if !effect.stops_replicas() && !hit.iter().all(has_own_servers) {
+            let message = format!("`{name}` has no machines of its own to slow down");
+            return error(
+                message,
+                "set `service` in the namespace, or remove `machine_count`",
+            );
+        }
+        if count < machines && !Sharding::knows_busiest(case, index) {
+            let message = format!(
+                "with a trace or shuffled keys, the busiest machines of `{name}` are unknown"
+            );
+            return error(
+                message,
+                "describe the keys with `popularity` alone, or remove `machine_count`",
+            );
+        }
+
+        // The fault would split the log, and a token would then wait for fewer writes even before it.
+        let has_log_token = namespace.policy.initial_leader().is_some()
+            && case.clients(index).any(ClientGroup::has_position_token);
+        if count < machines && has_log_token {
+            let message = format!(
+                "a `token` that covers the whole log of `{name}` can't follow single machines"
+            );
+            return error(
+                message,
+                "set token.covers = \"key\", or remove `machine_count`",
+            );
+        }
     }
 
-    let (_, namespace) = namespaces.find(|(_, namespace)| namespace.machines() < failed)?;
-    let message = format!(
-        "the fault hits {failed} machines per replica, but `{}` has {}",
-        namespace.name,
-        namespace.machines()
-    );
-    Some(Diagnostic::new_with_help(
-        message,
-        span,
-        "to hit several replicas, list them in `at`",
-    ))
+    if is_any_hit {
+        return None;
+    }
+    let message = "`machine_count` has no effect: there are no replicas at these locations";
+    error(message.to_owned(), "remove it")
 }
 
 struct StationBuilder<'a> {

@@ -227,7 +227,7 @@ pub(crate) struct SlowSiteSpec {
     pub(crate) factor: Option<f64>,
     /// How many of each replica's `machines` are slow, starting with the busiest. By default, all
     /// servers at the locations are, including caches. Can't be combined with `added`.
-    pub(crate) machines: Option<u32>,
+    pub(crate) machine_count: Option<u32>,
 }
 
 /// Clock skew and drift, on top of the baseline clock error set in `conflicts`.
@@ -268,7 +268,7 @@ pub(crate) struct ReplicaDownSpec {
     pub(crate) any_of: Option<Spanned<LocationNames>>,
     /// How many of each replica's `machines` are down, starting with the busiest; all by default.
     /// Only the keys on those machines are affected.
-    pub(crate) machines: Option<u32>,
+    pub(crate) machine_count: Option<u32>,
     /// The namespaces whose replicas are down; all by default.
     pub(crate) namespaces: Option<Vec<Spanned<String>>>,
     /// Whether replica data survives the outage; kept by default.

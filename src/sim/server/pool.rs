@@ -456,7 +456,7 @@ impl Station<'_> {
 
         // A fault moves load to some machines, so only the trial can tell which is then the busiest.
         let (factor, machines) = match sharding.balance {
-            Balance::Even if has_failed => (scaled, Some(self.machines_like(machine))),
+            Balance::Even if has_failed => (scaled, Some(self.machines_like(machine, at))),
             Balance::Even => (requests, None),
             Balance::Ranked if !has_failed => (if machine == 0 { scaled } else { 0 }, None),
             Balance::Ranked | Balance::Scattered => (scaled, Some(MachineRange::single(machine))),
@@ -465,7 +465,12 @@ impl Station<'_> {
     }
 
     /// Returns the machines whose load the faults change in the same way as that of `machine`.
-    fn machines_like(&self, machine: u32) -> MachineRange {
+    fn machines_like(&self, machine: u32, at: Time) -> MachineRange {
+        // A sample has too few keys on one machine, and only models faults that keep the load even.
+        if let Some(queue) = &self.sampled {
+            return queue.running_machines(at).into();
+        }
+
         let similar = match self.spec.owner {
             StationOwner::Namespace(index, _) => self.trial.case.namespaces[index]
                 .groups

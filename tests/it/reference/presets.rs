@@ -27,7 +27,7 @@ members. To choose the number of copies yourself, give counts: `replicas = { LHR
 
 ## Promises
 
-Each preset's header states what its vendor promises. `tools/conformance.py` checks those promises in five layouts,
+Each preset's header states what its vendor promises. `tools/conformance.py` checks those promises in six layouts,
 and writes the results to `results/presets/conformance.md`.
 
 | Promise | Values |

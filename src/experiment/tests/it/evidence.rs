@@ -13,8 +13,11 @@ fn can_be_decided_without_events(case: &Case, row: &SummaryRow) -> bool {
         MetricName::LongestOutage | MetricName::Recovery | MetricName::Cost
     );
     let mut stations = case.stations.iter();
-    let takes_no_work = row.metric() == MetricName::Utilization
-        && stations.any(|station| station.typical_service() == 0.0);
+    let is_load = matches!(
+        row.metric(),
+        MetricName::Utilization | MetricName::QueueWait | MetricName::QueueLength
+    );
+    let takes_no_work = is_load && stations.any(|station| station.typical_service() == 0.0);
     row.variation.is_exact || !is_average || is_from_state || takes_no_work
 }
 

@@ -265,8 +265,11 @@ impl MetricKey {
     }
 
     /// Returns true if the metric can depend on how many writes a replica has missed. The others
-    /// describe load, latency, and errors.
-    pub fn depends_on_missed_writes(self) -> bool {
+    /// describe load, latency, and errors. See [`FastForward::shows_lost_writes`](crate::case::FastForward).
+    pub fn depends_on_missed_writes(self, shows_lost_writes: bool) -> bool {
+        if self.name == MetricName::LostWrites {
+            return !shows_lost_writes;
+        }
         !self.definition().counts_traffic
             && !matches!(
                 self.name,

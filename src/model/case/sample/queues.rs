@@ -18,7 +18,7 @@ use crate::case::constraints::{ExecutionConstraints, NonPoissonCause};
 use crate::case::{Case, ClientGroup, MetricKey, Namespace, Stat};
 use crate::network::Leg;
 use crate::quota::{PartitionLimit, QuotaRequest};
-use crate::replication::LagStep;
+use crate::replication::{KeyLayout, LagStep};
 use crate::station::{
     Balance, ServerRole, ServiceKind, Sharding, StationOwner, waiting_probability,
 };
@@ -160,7 +160,6 @@ impl QueueBias {
 }
 
 /// An estimate of queueing and rejection risk at peak load.
-#[derive(Clone, Copy)]
 struct Congestion {
     utilization: f64,
     waiting_probability: f64,
@@ -207,13 +206,25 @@ impl<'a> QueueRules<'a> {
         let mut namespaces = self.namespaces_using(resource);
         if sharding.balance == Balance::Scattered {
             Some("hot keys on unknown machines")
-        } else if sharding.machines > 1
-            && namespaces.any(|index| self.case.namespaces[index].groups.has_machine_faults())
-        {
+        } else if sharding.machines > 1 && namespaces.any(|index| self.has_uneven_faults(index)) {
             Some("faults on some of their machines")
         } else {
             None
         }
+    }
+
+    /// Returns true if a fault can leave the running machines of a replica unequally busy. With ranges
+    /// of equally popular keys, the load of a dead machine spreads evenly.
+    fn has_uneven_faults(&self, index: NamespaceIx) -> bool {
+        let namespace = &self.case.namespaces[index];
+        let mut effects = self
+            .case
+            .faults_affecting(index)
+            .map(|(_, fault)| &fault.effect);
+        let stays_even = namespace.placement.layout == KeyLayout::Ranges
+            && namespace.sharding[0].balance == Balance::Even
+            && effects.all(|effect| effect.stops_replicas() && effect.machines().is_some());
+        namespace.groups.has_machine_faults() && !stays_even
     }
 
     /// Classifies `resource` as uncontended, busy, or unmodeled under `load`.
@@ -224,20 +235,18 @@ impl<'a> QueueRules<'a> {
 
         let size = self.case.queue_size(resource);
         let burst = self.largest_burst(resource, load.service);
-        let peak_busy = load.peak_busy.max(load.busy * self.peak_to_mean);
-        let congestion = Congestion::new(size, peak_busy, burst);
+        let congestion = Congestion::new(
+            size,
+            load.peak_busy.max(load.busy * self.peak_to_mean),
+            burst,
+        );
         let negligible_wait = NEGLIGIBLE_WAIT * self.min_replica_delay(resource);
         let delays_fanout = self.fanout_backlog(resource) * load.service > negligible_wait;
-
-        // If the busiest machine is unknown, it may have all of the load.
         let unknown_skew = self.unknown_skew(resource);
-        let worst = match unknown_skew {
-            Some(_) => Congestion::new(size, peak_busy * f64::from(size.sharding.machines), burst),
-            None => congestion,
-        };
-        if worst.waiting_probability <= MAX_WAITING_PROBABILITY
-            && !worst.may_reject
+        if congestion.waiting_probability <= MAX_WAITING_PROBABILITY
+            && !congestion.may_reject
             && !delays_fanout
+            && unknown_skew.is_none()
         {
             return QueueModel::Uncontended;
         }

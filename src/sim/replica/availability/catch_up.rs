@@ -225,7 +225,13 @@ impl ReplicaGroup<'_> {
             .writes_to_replay(replica, &missed)
             .into_iter()
             .map(|write| context.trial.stratum_size(self.id.namespace, write.key));
-        let transfer = self.spec.catch_up.transfer_time(writes.sum());
+
+        // The groups of a replica share its transfer rate.
+        let share = self.spec.groups.key_fraction(self.id.group);
+        let transfer = self
+            .spec
+            .catch_up
+            .transfer_time((writes.sum::<u64>() as f64 / share) as u64);
 
         let send_ends_at = now + (transit.held + transfer);
         let outage = context.first_outage(self.id, self.placement.at[source], send_ends_at);

@@ -40,13 +40,13 @@ impl ReplicaHandler<'_, '_> {
                             .groups
                             .is_hit(self.group.id.group, effect, location)
                     };
-                    let at: &[LocationIx] = &Vec::from_iter(at.iter().copied().filter(is_hit));
+                    let at: Vec<LocationIx> = at.iter().copied().filter(is_hit).collect();
                     match self.group.spec.restart_after {
                         // An always-on fault models a permanent condition, so no restart clears it.
                         Some(delay) if !matches!(fault.schedule, FaultSchedule::Always) => {
-                            self.apply_managed_outage(at, phase, started_at + delay);
+                            self.apply_managed_outage(&at, phase, started_at + delay);
                         }
-                        _ => self.apply_outage_at(at, phase, loses_disk),
+                        _ => self.apply_outage_at(&at, phase, loses_disk),
                     }
                 }
             }

@@ -24,7 +24,7 @@ use rand::RngExt;
 use edgelag_base::{Duration, NamespaceIx, Rng, RngStream, Time};
 use edgelag_model::case::{Case, Load, QueueBias, QueueRules, QueueSize, Resource};
 use edgelag_model::faults::FaultEffect;
-use edgelag_model::station::{Balance, StationOwner, ample_servers};
+use edgelag_model::station::{Balance, ServerRole, StationOwner, ample_servers};
 use edgelag_model::workload::OpKind;
 
 use crate::server::sampled_queue::backlog::{Backlog, Conditions};
@@ -45,6 +45,8 @@ pub(super) struct SampledQueue<'a> {
     groups: Vec<MachineGroup>,
     mix: ServiceMix<'a>,
     slowdowns: Slowdowns,
+    /// The time range of each fault that takes down some of the machines, and how many.
+    outages: Vec<(Range<Time>, u32)>,
     /// The largest burst, in requests, that a replication log or purge can enqueue ahead of an
     /// arrival. Zero in optimistic trials, on links, and if the burst is too large to model.
     max_burst: f64,
@@ -92,6 +94,7 @@ impl<'a> SampledQueue<'a> {
             groups: MachineGroup::partition(trial, size, cluster_size(trial.case, resource)),
             mix: ServiceMix::default(),
             slowdowns: Slowdowns::new(trial, resource),
+            outages: machine_outages(trial, resource),
             max_burst: match QueueBias::for_trial(trial.number) {
                 QueueBias::Pessimistic => rules.tolerated_burst(resource),
                 QueueBias::Optimistic => 0.0,
@@ -127,7 +130,8 @@ impl<'a> SampledQueue<'a> {
 
         let sharding = self.size.sharding;
         let keys = weight_key.stratum(self.trial, now);
-        let even_work = weight * service.mean / self.size.total_concurrency();
+        let servers = self.size.concurrency * self.running_machines(now).len() as f64;
+        let even_work = weight * service.mean / servers;
         let machine = sharding.machine_for(weight_key.key);
         let target_group = self
             .groups
@@ -191,13 +195,33 @@ impl<'a> SampledQueue<'a> {
             .size
             .sharding
             .relative_load(&weight_key.stratum(self.trial, now), machines);
-        let requests = weight_key.concurrent_weight(self.trial, now) as f64 * relative_load;
+        let requests = weight_key.concurrent_weight(self.trial, now) as f64 * relative_load
+            / self.recovering_fraction(now);
         let work =
             requests * service.mean * self.slowdowns.factor_at(now) / self.size.total_concurrency();
 
         let idle_time = now.since(self.last_arrival.unwrap_or(now)).as_secs_f64();
         let wait = (backlog.wait().unwrap_or(0.0) - idle_time).max(0.0);
         from_seconds(wait + work / (1.0 - backlog.utilization.value).max(MIN_SPARE_CAPACITY))
+    }
+
+    /// Returns the machines that are up, and so share the requests that arrive.
+    pub(super) fn running_machines(&self, now: Time) -> Range<u32> {
+        let active = self
+            .outages
+            .iter()
+            .filter(|(times, _)| times.contains(&now));
+        let down = active.map(|&(_, count)| count).max().unwrap_or(0);
+        down..self.size.sharding.machines
+    }
+
+    /// Returns the fraction of the machines that share the catch-up work: those that were last down.
+    fn recovering_fraction(&self, now: Time) -> f64 {
+        let ended = self.outages.iter().filter(|(times, _)| times.end <= now);
+        match ended.max_by_key(|(times, _)| times.end) {
+            Some(&(_, count)) => f64::from(count) / f64::from(self.size.sharding.machines),
+            None => 1.0,
+        }
     }
 
     /// Announces a burst, which the load estimate would be too slow to tell from sampling noise.
@@ -364,9 +388,18 @@ impl Slowdowns {
         let mut slowdowns = Vec::new();
         for occurrence in &trial.faults {
             if let Resource::Servers(station) = resource
-                && let FaultEffect::Slow { at, factor, .. } =
-                    &trial.case.faults[usize::from(occurrence.fault)].effect
+                && let FaultEffect::Slow {
+                    at,
+                    factor,
+                    machines,
+                    ..
+                } = &trial.case.faults[usize::from(occurrence.fault)].effect
                 && at.contains(&trial.case.stations[station].at)
+                && (machines.is_none()
+                    || matches!(
+                        trial.case.stations[station].owner,
+                        StationOwner::Namespace(_, ServerRole::Replicas)
+                    ))
             {
                 slowdowns.push((occurrence.from..occurrence.until, *factor));
             }
@@ -388,6 +421,29 @@ impl Slowdowns {
             .map(|(_, factor)| factor)
             .product()
     }
+}
+
+/// Lists when faults take down some, but not all, of the machines of `resource`, and how many.
+fn machine_outages(trial: &Trial, resource: Resource) -> Vec<(Range<Time>, u32)> {
+    let Resource::Servers(station) = resource else {
+        return Vec::new();
+    };
+    let station = &trial.case.stations[station];
+    let StationOwner::Namespace(index, ServerRole::Replicas) = station.owner else {
+        return Vec::new();
+    };
+
+    let mut outages = Vec::new();
+    for occurrence in &trial.faults {
+        let effect = &trial.case.faults[usize::from(occurrence.fault)].effect;
+        if let Some(count) = effect.machines_at(index, station.at)
+            && effect.stops_replicas()
+            && count < station.sharding.machines
+        {
+            outages.push((occurrence.from..occurrence.until, count));
+        }
+    }
+    outages
 }
 
 /// Returns how many requests to `resource` come from the same arrival as a random one, at least 1.
