@@ -124,7 +124,7 @@ def real_systems():
 
 def failovers():
     """Renders the validation results for lost writes and write downtime."""
-    return metrics_table("lost writes", "time without")
+    return metrics_table("lost writes", "time with")
 
 
 def cache_traffic():

@@ -28,6 +28,7 @@ SHORT = {"redis-replica": 20, "nginx-ttl": 40}
 RUNS = {
     "etcd-five-killed": 30,
     "nginx-origin-errors": 10,
+    "redis-cluster": 10,
     "redis-sentinel": 10,
     "redis-sentinel-fenced": 10,
 }

@@ -41,6 +41,12 @@ def time_without_writes(operations, population, fault, duration):
     return max(gaps, default=None)
 
 
+def time_with_failures(operations):
+    """Returns the time from the start of the first failed operation to that of the last."""
+    starts = [operation.start for operation in operations if not operation.answered]
+    return max(starts) - min(starts) if starts else 0.0
+
+
 def lost_write_fraction(writes, surviving, warmup):
     """Returns the fraction of post-warmup commits that are missing from `surviving`.
 

@@ -7,7 +7,7 @@ import gc
 from . import clients, clock, flows, workload
 from .estimates import quantile
 from .operations import Log
-from .scenarios import period, scenario_faults, warmup_seconds
+from .scenarios import failed_machines, period, scenario_faults, warmup_seconds
 from .setup import Overhead
 from .traffic import Traffic
 from .units import names, seconds
@@ -87,13 +87,17 @@ async def measure(setup, duration):
 
 
 def schedule_outages(scenario, processes, trial_start):
-    """Schedules a process kill and restart for each `site-down` fault."""
+    """Schedules a process kill and restart for each `site-down` fault, and a kill for each machine
+    that fails."""
     loop = asyncio.get_running_loop()
     for fault in scenario_faults(scenario):
         if outage := fault["what"].get("site-down"):
             start, end = period(fault)
             loop.call_at(trial_start + start, processes.fail, names(outage["at"]))
             loop.call_at(trial_start + end, processes.restore, names(outage["at"]))
+        elif machines := failed_machines(fault):
+            at = names(fault["what"]["replica-down"]["at"])
+            loop.call_at(trial_start + period(fault).start, processes.fail, at, machines)
 
 
 async def service_time(work):

@@ -4,10 +4,10 @@ import typing
 from functools import partial
 
 from .estimates import joint_interval, mean, quantile
-from .failover import has_failover, time_without_writes
+from .failover import has_failover, time_with_failures, time_without_writes
 from .operations import is_stale
 from .recovery import recovery
-from .scenarios import duration_seconds, period, warmup_seconds
+from .scenarios import duration_seconds, failed_machines, period, warmup_seconds
 
 FRACTION_TOLERANCE = 0.005
 
@@ -68,7 +68,10 @@ def fault_metrics(scenario, name, fault):
             f"recovery from {name}", "ms", statistic, tolerance=0.5, relative=0.1, is_pooled=False
         )
 
-    if has_failover(scenario):
+    # While one machine is down, the others keep answering.
+    if failed_machines(scenario["fault"][name]):
+        yield time_metric(f"time with failed requests in {name}", time_with_failures, False)
+    elif has_failover(scenario):
         for population in scenario["client"]:
             statistic = partial(
                 time_without_writes, population=population, fault=fault, duration=duration

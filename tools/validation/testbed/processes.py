@@ -162,10 +162,11 @@ class Processes:
             raise RuntimeError(f"{command[0]} failed:\n{result.stdout[-2000:]}")
         return result.stdout
 
-    def fail(self, locations):
-        """Kills every process at `locations` to emulate a power failure."""
-        for program in self.programs:
-            if program.at in locations:
+    def fail(self, locations, count=None):
+        """Kills the first `count` processes at each of `locations`, or all of them, to emulate a
+        power failure."""
+        for location in locations:
+            for program in [program for program in self.programs if program.at == location][:count]:
                 program.process.kill()
                 program.process.wait()
 

@@ -71,6 +71,11 @@ def scenario_faults(scenario):
     return list(scenario.get("fault", {}).values())
 
 
+def failed_machines(fault):
+    """Returns how many machines per replica `fault` takes down, or `None` if it doesn't say."""
+    return fault["what"].get("replica-down", {}).get("machine_count")
+
+
 def period(fault):
     start = seconds(fault["start"])
     return Period(start, start + seconds(fault["for"]))
