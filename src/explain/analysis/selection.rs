@@ -348,6 +348,7 @@ mod tests {
             kind: OpKind::Read,
             is_part_of_update: false,
             measured: true,
+            overlaps_at_end: false,
             started_at: at(started_at),
             state: RecordState::Read {
                 at: at(started_at),

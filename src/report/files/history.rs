@@ -78,7 +78,7 @@ fn io_error(error: csv::Error) -> Error {
 }
 
 fn observed_columns(case: &Case, record: &Record, write_end: WriteEnd) -> CsvRow {
-    let mut ended_at = record.ended_at();
+    let mut ended_at = record.precedes_from();
     let mut status = record.status();
     if write_end == WriteEnd::Commit
         && let Some(committed_at) = record.committed_at()

@@ -51,6 +51,8 @@ pub struct Record {
     pub measured: bool,
     /// When the client sent this attempt.
     pub started_at: Time,
+    /// Whether the client started another operation in the instant of this response, but without it.
+    pub overlaps_at_end: bool,
     /// The operation's progress and result.
     pub state: RecordState,
 }
@@ -236,11 +238,17 @@ impl Record {
         }
     }
 
+    /// Returns the earliest start of an operation that follows this one in a history. That's its end,
+    /// or 1 ns later if it [overlaps](Record::overlaps_at_end) with one that starts then.
+    pub fn precedes_from(&self) -> Time {
+        self.ended_at() + Duration::from_nanos(self.overlaps_at_end.into())
+    }
+
     /// Converts the record for the session guarantee checker, or returns `None` if the operation
     /// had no effect. An indeterminate write is treated as never completing.
     fn session_op(&self) -> Option<SessionOp> {
         let ended = match self.status() {
-            OpStatus::Done => self.ended_at(),
+            OpStatus::Done => self.precedes_from(),
             OpStatus::Unknown => Time::NEVER,
             OpStatus::Failed => return None,
         };

@@ -61,7 +61,7 @@ pub(super) fn check_by_inclusion(
             if !record.is_write() {
                 violations[index] = seen.check_read(record.version(), replicas);
             }
-            in_progress.push(Reverse((record.ended_at(), index)));
+            in_progress.push(Reverse((record.precedes_from(), index)));
         }
     }
 }

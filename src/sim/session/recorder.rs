@@ -175,6 +175,7 @@ impl Recorder {
             is_part_of_update: arrival.kind == OpKind::Update && phase == Phase::Reading,
             measured: case.measures(arrival.at),
             started_at: arrival.at,
+            overlaps_at_end: false,
             state: SENT,
         });
 
@@ -190,6 +191,7 @@ impl Recorder {
         self.push(Record {
             kind: OpKind::Write,
             started_at,
+            overlaps_at_end: false,
             state: SENT,
             ..*self.record(get)
         })
@@ -222,6 +224,7 @@ impl Recorder {
         check: ReadCheck,
         cause: Option<Cause>,
     ) {
+        self.note_overlap(index, read.at);
         let record = &mut self.records[index.0 as usize];
         debug_assert_eq!(record.state, SENT);
         debug_assert_eq!(cause.is_some(), check.is_stale());
@@ -240,6 +243,7 @@ impl Recorder {
 
     /// Records that the client received a write acknowledgment.
     pub(crate) fn record_write_ack(&mut self, index: HistoryIx, now: Time, version: Version) {
+        self.note_overlap(index, now);
         let record = &mut self.records[index.0 as usize];
         debug_assert!(record.is_pending());
         record.state = RecordState::Written {
@@ -247,6 +251,23 @@ impl Recorder {
             progress: progress_with_version(record, version),
         };
         self.users.record_response(record);
+    }
+
+    /// Sets [`Record::overlaps_at_end`] for an operation that succeeds `now`.
+    fn note_overlap(&mut self, index: HistoryIx, now: Time) {
+        let Record {
+            client, started_at, ..
+        } = *self.record(index);
+
+        // An update's put is recorded before the response to its get, but does follow it.
+        let newest_first = self.records.iter().rev();
+        let mut recent = newest_first.take_while(|other| other.started_at >= now);
+        let overlaps = started_at < now
+            && recent.any(|other| {
+                (other.client, other.started_at) == (client, now)
+                    && !(other.is_part_of_update && other.is_write())
+            });
+        self.records[index.0 as usize].overlaps_at_end = overlaps;
     }
 
     /// Records a failure. A write may still commit afterward.
