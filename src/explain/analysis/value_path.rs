@@ -244,13 +244,17 @@ fn find_joined_fetch(steps: &[TraceStep], request: TraceId, cache: Tier) -> Opti
     })
 }
 
+/// Finds the reply that carried `response`. A request that was sent again can get several.
 fn find_reply(steps: &[TraceStep], origin: TraceId, response: ReadResponse) -> Option<Reply> {
     steps.iter().find_map(|step| match step.kind {
         StepKind::Replied {
             trace_id,
             at,
             response: reply,
-        } if trace_id == origin && reply.version.number() == response.version.number() => {
+        } if trace_id == origin
+            && (reply.version.number(), reply.read_at)
+                == (response.version.number(), response.read_at) =>
+        {
             Some(Reply { at, sent: step.at })
         }
         _ => None,
