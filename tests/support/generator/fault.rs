@@ -20,6 +20,7 @@ pub(super) fn outages(namespace: &str, context: &Context) -> SettingsStrategy {
         set("namespaces", vec![namespace]),
         one_of([set("at", context.replica()), nothing()]),
         disk(context),
+        maybe(30, set("machine_count", 1)),
     ]);
     let single_outage = all([
         set("what.replica-down", down),
@@ -39,6 +40,8 @@ pub(super) fn outages(namespace: &str, context: &Context) -> SettingsStrategy {
     let settings = all([
         maybe(65, set("timeout", context.ticks(&[15, 100]))),
         context.rarity(50, set("catch_up", catch_up)),
+        maybe(50, set("machines", one_of([2, 3]))),
+        maybe(50, set("layout", one_of(["shards", "ranges"]))),
     ]);
     all([
         instead(
@@ -54,7 +57,16 @@ pub(super) fn outages(namespace: &str, context: &Context) -> SettingsStrategy {
 fn separate_outages(namespace: &str, context: &Context) -> SettingsStrategy {
     let ticks_down = select(&[5, 45, 125, 200]);
     let ticks_up_again = select(&[0, 2, 35]);
-    let periods = vec((ticks_down, ticks_up_again, select(DETECTION_TIMES)), 1..=2);
+    let machines = select(&["", "", ", machine_count = 1"]);
+    let periods = vec(
+        (
+            ticks_down,
+            ticks_up_again,
+            select(DETECTION_TIMES),
+            machines,
+        ),
+        1..=2,
+    );
     let timelines = vec((50..=300_u64, periods), 1..=context.replicas.len().min(4));
 
     let context = context.clone();
@@ -62,10 +74,10 @@ fn separate_outages(namespace: &str, context: &Context) -> SettingsStrategy {
     computed(timelines, move |timelines| {
         let mut outages = Vec::new();
         for (&replica, (mut start, periods)) in context.replicas.iter().zip(timelines) {
-            for (down, up_again, detection_time) in periods {
+            for (down, up_again, detection_time, machines) in periods {
                 outages.push(format!(
                     "fault.{namespace}-outage-{number} = {{ what.replica-down = {{ at = '{replica}', \
-                     namespaces = ['{namespace}'] }}, start = '{}', for = '{}', detection_time = '{}' }}",
+                     namespaces = ['{namespace}']{machines} }}, start = '{}', for = '{}', detection_time = '{}' }}",
                     context.time(start),
                     context.time(down),
                     context.time(detection_time),
@@ -158,6 +170,13 @@ fn fault_kind(context: &Context) -> SettingsStrategy {
 
     if context.allows(Feature::Rarities) {
         kinds.push(set("site-down", site_down));
+        kinds.push(set(
+            "site-slow",
+            all([
+                set("at", context.replica()),
+                fields("factor = 3, machine_count = 1"),
+            ]),
+        ));
         kinds.extend(rare_fault_kinds(context));
     }
     one_of(kinds)

@@ -115,8 +115,8 @@ fn requirement(context: &Context) -> SettingsStrategy {
     ]);
     let constraint = all([
         version,
-        maybe(35, set("by_version", flag())),
-        maybe(40, set("fallback", one_of(["primary", "quorum"]))),
+        maybe(50, set("by_version", flag())),
+        maybe(60, set("fallback", one_of(["primary", "quorum"]))),
     ]);
     one_of([
         constraint.clone(),

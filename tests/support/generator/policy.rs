@@ -470,6 +470,7 @@ pub fn consensus_with(context: &Context, reads: &[Reads]) -> SettingsStrategy {
         maybe(35, set("commit_wait", context.short())),
         context.rarity(20, set("lease", context.medium())),
         context.rarity(50, set("failback", context.medium())),
+        maybe(50, set("balance_leaders", true)),
     ]);
     set("replication.consensus", settings)
 }

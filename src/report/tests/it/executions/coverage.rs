@@ -181,9 +181,4 @@ const NOT_COMPARED: &[&str] = &[
     "TraceSpec.columns",
     "TimeUnit",
     "ReplicationSpec.custom",
-    // Not generated yet. `tests/it/machines.rs` checks them against closed forms.
-    "NamespaceSpec.layout",
-    "ConsensusSpec.balance_leaders",
-    "ReplicaDownSpec.machine_count",
-    "SlowSiteSpec.machine_count",
 ];

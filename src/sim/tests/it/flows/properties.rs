@@ -60,7 +60,9 @@ fn backups_with_log(context: &Context) -> SettingsStrategy {
 }
 
 fn consensus_with_follower_reads(context: &Context) -> SettingsStrategy {
+    // With `secondary`, each read chooses among the nearest followers anew.
     policy::consensus_with(context, &[Reads::Local])
+        .overridden_by(set("replication.consensus.reads", "local"))
         .without("replication.consensus.witnesses")
         .without("replication.consensus.arbiters")
 }
@@ -164,7 +166,7 @@ fn every_started_flow_succeeds_or_fails() {
         .always(Feature::Flows)
         .allow(&[Feature::SecondNamespace, Feature::ChangeStreams]);
 
-    scenarios.check(110, |sample| {
+    scenarios.check(300, |sample| {
         if !sample.has("client.visitors.steps") {
             return;
         }
