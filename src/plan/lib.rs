@@ -41,7 +41,7 @@ pub use options::{
     IncidentId, IncidentTimes, PlanOptions, Sampling, UNLIMITED_DURATION, UnplannedCase,
 };
 pub use replan::Replanner;
-pub use run::{PlanError, RunPlan, affordable_trials, long_wait_seconds};
+pub use run::{PlanError, RunPlan, affordable_trials, first_round_budgets, long_wait_seconds};
 pub use sampling::{widest_strata, work_for_hedges};
 pub use schedule::Schedule;
 pub use sizing::{TrialTimes, has_timeline, required_warmup};

@@ -136,7 +136,7 @@ fn shorten(case: &Case, unplanned: &UnplannedCase, settling: Settling) -> Option
 }
 
 /// Predicts the cost of the smallest first round that simulates all of `case`, in default budgets.
-pub(crate) fn first_round_budgets(case: &Case) -> f64 {
+pub fn first_round_budgets(case: &Case) -> f64 {
     f64::from(MIN_FIRST_TRIALS) * estimate_events(case, None) / BUDGET
 }
 

@@ -5,11 +5,11 @@
 
 use edgelag_base::Duration;
 use edgelag_model::case::{
-    Case, Extension, Method, MetricKey, MetricName, MetricSelector, Settling, Stage, Threshold,
-    TimeCoverage, Unit,
+    Case, Extension, Method, MetricKey, MetricName, MetricSelector, Rounds, Settling, Stage,
+    Threshold, TimeCoverage, Unit,
 };
-use edgelag_plan::Replanner;
 use edgelag_plan::guarantees::{TailAssumption, staleness_bound};
+use edgelag_plan::{Replanner, first_round_budgets};
 use edgelag_scenario::Scenario;
 
 use super::assessment::Assessment;
@@ -115,12 +115,28 @@ impl InterimResult {
             return;
         }
 
-        self.assessment.extension = if trials.case.plan.fast_forward.is_some() {
-            self.skip_less(trials, replanner)
-        } else {
-            self.lengthen(trials, replanner)
-                .or_else(|| self.stop_sampling(trials, replanner))
-        };
+        if trials.case.plan.fast_forward.is_some() {
+            self.assessment.extension = self.skip_less(trials, replanner);
+        } else if let Some(longer) = self.lengthen(trials, replanner) {
+            self.assessment.extension = Some(longer);
+        } else if let Some(unsampled) = self.stop_sampling(trials, replanner) {
+            match self.rounds_cheaper_than(&unsampled, trials) {
+                Some(rounds) => self.assessment.rounds = rounds,
+                None => self.assessment.extension = Some(unsampled.plan.extension),
+            }
+        }
+    }
+
+    /// Returns the rest of a sample's planned rounds, as far as they could decide it for less than it
+    /// costs to start over with `unsampled`.
+    fn rounds_cheaper_than(&self, unsampled: &Case, trials: &CaseTrials) -> Option<Rounds> {
+        let planned = trials.case.plan.rounds;
+        let budgets = first_round_budgets(unsampled.simulated());
+        let rounds = planned.limited_to(budgets * trials.affordable_trial_count());
+
+        let can_decide = self.threshold_need == TrialNeed::FullBudget && !self.lacks_queue;
+        (can_decide && planned.sharers() == 1 && rounds.last() > self.assessment.trials)
+            .then_some(rounds)
     }
 
     /// Gives a fast-forwarded case longer to settle, or else simulates all of its time.
@@ -176,8 +192,8 @@ impl InterimResult {
         Some(switched.plan.extension)
     }
 
-    /// Simulates every request of a case that more sampled trials won't answer.
-    fn stop_sampling(&self, trials: &CaseTrials, replanner: &Replanner) -> Option<Extension> {
+    /// Plans to simulate every request of a case that its sample hasn't answered.
+    fn stop_sampling(&self, trials: &CaseTrials, replanner: &Replanner) -> Option<Case> {
         let case = trials.case;
         let assessment = &self.assessment;
         let is_exhausted = self.threshold_need != TrialNeed::FullBudget
@@ -200,10 +216,9 @@ impl InterimResult {
 
         let switch = |method| replanner.switch(case, method, trials.affordable_trial_count());
         let shortened = switch(Method::FastForward(Settling::default()));
-        let switched = shortened
+        shortened
             .filter(|shortened| !lacks_missed_writes(shortened))
-            .or_else(|| self.lacks_queue.then(|| switch(Method::Full))?)?;
-        Some(switched.plan.extension)
+            .or_else(|| self.lacks_queue.then(|| switch(Method::Full))?)
     }
 
     /// Lengthens trials that were too short. They get the same part of the budget as more trials would.
