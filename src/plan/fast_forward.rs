@@ -6,7 +6,7 @@
 use std::ops::Range;
 
 use edgelag_base::{Duration, NamespaceIx, Probability, Time};
-use edgelag_model::case::{Case, ClientGroup, Delays, FastForward, Plateau, Settling};
+use edgelag_model::case::{Case, ClientGroup, Delays, FastForward, Plateau, Settling, Stage};
 use edgelag_model::faults::{Fault, FaultEffect, FaultSchedule, LinkImpairment};
 use edgelag_model::workload::{ArrivalProcess, OpKind, Peak};
 
@@ -113,7 +113,7 @@ fn active_faults(case: &Case, time: Time) -> impl Iterator<Item = &Fault> {
 struct SteadyPeriod {
     times: Range<Time>,
     next_change: Time,
-    is_in_incident: bool,
+    stage: Stage,
     min_window: Duration,
 }
 
@@ -127,6 +127,7 @@ fn steady_periods(case: &Case, settling: Settling) -> Vec<SteadyPeriod> {
 
     let mut periods = Vec::new();
     let mut settled_at = start;
+    let mut stage = Stage::Before;
     for &[(from, reaction), (until, _)] in changes.array_windows() {
         settled_at = settled_at.max(from + reaction);
         let faults: Vec<&Fault> = active_faults(case, from).collect();
@@ -135,6 +136,11 @@ fn steady_periods(case: &Case, settling: Settling) -> Vec<SteadyPeriod> {
                 .peaks
                 .iter()
                 .any(|peak| (peak.from..peak.until).contains(&from));
+        if is_in_incident {
+            stage = Stage::During;
+        } else if stage == Stage::During {
+            stage = Stage::After;
+        }
 
         // Whether a later fault is survived can depend on how long the catch-up from this one takes.
         let starts_later = |fault: &Fault| {
@@ -149,18 +155,13 @@ fn steady_periods(case: &Case, settling: Settling) -> Vec<SteadyPeriod> {
             continue;
         }
 
-        let steps = if is_in_incident {
-            settling.in_incident
-        } else {
-            settling.calm
-        };
-        let growth = SETTLING_GROWTH.pow(steps.into());
+        let growth = SETTLING_GROWTH.pow(settling.steps(stage).into());
         let head = settled_at.since(from) * growth;
         let tail = request_time(case, !faults.is_empty()).max(MIN_EDGE * growth);
         periods.push(SteadyPeriod {
             times: (from + head).max(start)..until.earlier_by(tail),
             next_change: until,
-            is_in_incident,
+            stage,
             min_window: (MIN_WINDOW * growth).max(head.half()),
         });
     }
@@ -294,7 +295,7 @@ fn choose_windows(case: &Case, periods: &[SteadyPeriod], effort: f64) -> Vec<Pla
             times: start..end,
             window: window_start..window_start + Duration::from_nanos(window),
             next_change: period.next_change,
-            is_in_incident: period.is_in_incident,
+            stage: period.stage,
         });
     }
     plateaus

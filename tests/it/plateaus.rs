@@ -89,6 +89,39 @@ fn hedges_are_fast_forwarded() {
     assert_verdict(HEDGED_SLOW_REPLICA, "", "pass", 0.015..=0.017);
 }
 
+/// Nothing replaces the primary, so writes are down for the whole fault, however long it then takes to
+/// catch up. That can't show that they're down for no longer.
+#[test]
+#[ignore = "slow"]
+fn downtime_without_a_failover_fails_at_any_rate() {
+    let text = indoc! {r#"
+        client.app = { at = "IAD", reads = "16000/s", writes = "4000/s", timeout = "500ms" }
+        fault.primary = { what.replica-down.at = "IAD.1", for = "15min" }
+
+        [namespace.db]
+        system = "redis-replicas"
+        keys = 10_000_000
+        replicas = { IAD = 2 }
+        machines = 3
+        concurrency = 1
+        service = "0.1ms"
+    "#};
+
+    assert_verdict(
+        text,
+        "--require write.longest_outage<30s",
+        "fail",
+        890.0..=910.0,
+    );
+    let results = run(text, "--require write.longest_outage<1000s");
+    assert_ne!(results["thresholds"][0]["status"], "fail");
+    assert!(
+        results["summary"].to_string().contains("are down for"),
+        "{}",
+        results["summary"]
+    );
+}
+
 #[test]
 fn history_rejects_a_fast_forwarded_case() {
     let dir = TestDir::empty().file("case.toml", HEDGED_SLOW_REPLICA);

@@ -32,6 +32,9 @@ pub(super) fn untested_reason(
     {
         return Some(UntestedReason::Queue);
     }
+    if metrics.summary().skipped_time.is_cut_by_catch_up(metric) {
+        return Some(UntestedReason::MissedWrites);
+    }
     if let Some(namespace) = namespace_for(value, metrics)
         && metric.name == MetricName::Staleness
         && has_unread_caches(namespace, metrics)

@@ -148,7 +148,10 @@ impl CaseSummary {
 
         let skipped_time = SkippedTime::new(trials, phases);
         skipped_time.restrict(&mut rows);
-        if skipped_time.support(MetricKey::DOWNTIME, None) != Support::Full {
+        if !matches!(
+            skipped_time.support(MetricKey::DOWNTIME, None),
+            Support::Full | Support::LowerBound
+        ) {
             outages.clear();
         }
 

@@ -118,6 +118,9 @@ impl SkippedTime {
         let phase = phase.filter(|_| metric.coverage() == TimeCoverage::Phase);
         let lasts_past = |time: Option<Time>| time.is_some_and(|time| time < self.end_of(phase));
 
+        if self.is_cut_by_catch_up(metric) {
+            return Support::LowerBound;
+        }
         let blocking = self.catch_up.filter(|catch_up| catch_up.holds_up_requests);
         if lasts_past(blocking.map(|catch_up| catch_up.starts_at))
             && metric != MetricKey::UTILIZATION
@@ -143,6 +146,17 @@ impl SkippedTime {
         } else {
             Support::Unsteady
         }
+    }
+
+    /// Returns true if `metric` is an incident's total, to which only a longer catch-up could add.
+    pub(crate) fn is_cut_by_catch_up(&self, metric: MetricKey) -> bool {
+        matches!(
+            metric.name,
+            MetricName::LongestOutage | MetricName::FailedRequests
+        ) && self.is_steady()
+            && self
+                .catch_up
+                .is_some_and(|catch_up| catch_up.holds_up_requests)
     }
 
     fn end_of(&self, phase: Option<&Phase>) -> Time {
@@ -183,16 +197,14 @@ impl SkippedTime {
     }
 
     /// Returns how long to let the system settle next time, if `current` was too short.
-    pub(crate) fn longer_settling(&self, mut current: Settling) -> Option<Settling> {
+    pub(crate) fn longer_settling(&self, current: Settling) -> Option<Settling> {
         match &self.unsteady {
-            Some(plateau) if plateau.is_in_incident => current.in_incident += 1,
-            Some(_) => current.calm += 1,
+            Some(plateau) => Some(current.longer(plateau.stage)),
             None if self.recovers_in_plateau && self.misses_writes_from.is_none() => {
-                current.calm += 1;
+                Some(current.longer(Stage::After))
             }
-            None => return None,
+            None => None,
         }
-        Some(current)
     }
 }
 
@@ -231,7 +243,7 @@ fn steadiness(
         .flat_map(|trial| trial.transients.in_plateau(position));
     let mut states: Vec<Steadiness> = transients
         .map(|transient| match transient {
-            Transient::DrainingQuota if plateau.is_in_incident => Steadiness::Worsening,
+            Transient::DrainingQuota if plateau.stage == Stage::During => Steadiness::Worsening,
             // It throttles nothing, and no later incident needs its tokens.
             Transient::RefillingQuota if is_last => Steadiness::Steady,
             Transient::DrainingQuota
@@ -296,7 +308,7 @@ fn outlasts_tail(trial: &TrialResult, phases: &Phases, plateau: &Plateau) -> boo
         .iter()
         .filter_map(|counters| counters.health.as_deref());
 
-    plateau.is_in_incident
+    plateau.stage == Stage::During
         && health
             .flat_map(|health| health.reads.iter().chain(&health.writes))
             .filter_map(|series| series.disruption_in(bins.clone()))

@@ -16,7 +16,7 @@ use std::ops::Range;
 
 use edgelag_base::{Duration, Time};
 
-use super::{Case, TypicalWeights, WeightMeans};
+use super::{Case, Stage, TypicalWeights, WeightMeans};
 
 /// A shortened case, and how its time maps to the true case's.
 #[derive(Debug)]
@@ -41,8 +41,8 @@ pub struct Plateau {
     pub window: Range<Time>,
     /// The end of the tail that follows, in true time.
     pub next_change: Time,
-    /// Whether a fault or peak is in progress.
-    pub is_in_incident: bool,
+    /// Whether it's before the first fault or peak, during one, or after one.
+    pub stage: Stage,
 }
 
 impl Plateau {

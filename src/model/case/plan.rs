@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use edgelag_base::{Duration, Probability, Time, nanos};
 
-use super::{FastForward, Rounds, SamplingPlan, TrialLimits};
+use super::{FastForward, Rounds, SamplingPlan, Stage, TrialLimits};
 use crate::quota::ExhaustedLimits;
 
 /// The planner's choices for one case.
@@ -66,10 +66,31 @@ pub enum Method {
 /// How many times a fast-forwarded trial has been given longer to settle.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Settling {
-    /// For the plateaus during an incident.
-    pub in_incident: u8,
-    /// For the other plateaus.
-    pub calm: u8,
+    before: u8,
+    during: u8,
+    after: u8,
+}
+
+impl Settling {
+    /// Returns the count for the plateaus in `stage`.
+    pub fn steps(mut self, stage: Stage) -> u8 {
+        *self.steps_mut(stage)
+    }
+
+    /// Gives the plateaus in `stage` longer once more.
+    #[must_use]
+    pub fn longer(mut self, stage: Stage) -> Settling {
+        *self.steps_mut(stage) += 1;
+        self
+    }
+
+    fn steps_mut(&mut self, stage: Stage) -> &mut u8 {
+        match stage {
+            Stage::Before => &mut self.before,
+            Stage::During | Stage::BusiestHour => &mut self.during,
+            Stage::Recovery | Stage::After => &mut self.after,
+        }
+    }
 }
 
 /// When a namespace's traffic runs, and which of its writes are observed.
