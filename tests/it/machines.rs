@@ -58,38 +58,82 @@ fn survivors_take_the_load_of_a_dead_machine() {
     assert_near(utilization(&text, "--set db.layout=ranges"), 0.675, 0.015);
 }
 
-/// The dead machine misses 60 × 500 writes of 1 ms, and stores them alone, in the 55% of the time that
-/// its two servers are idle.
-#[test]
-#[ignore = "slow"]
-fn sample_of_ranges_matches_a_full_run() {
+/// Compares a sample with a full run, with `options` for both. One machine is down for a minute, and
+/// then stores the writes that it missed in the time that its two servers are idle.
+fn assert_sample_matches_a_full_run(options: &str) {
     let text = indoc! {r#"
         trials = 4
         duration = "160s"
-        client.app = { at = "IAD", reads = "4800/s", writes = "2000/s" }
+        client.app = { at = "IAD", reads = "3600/s", writes = "2000/s" }
         fault.node = { what.replica-down = { at = "IAD.2", machine_count = 1 }, start = "30s", for = "60s" }
 
         [namespace.db]
-        keys = 10_000_000
+        keys.count = 100_000
         replicas = { IAD = 3 }
         replication = "multi-primary"
         machines = 4
-        layout = "ranges"
         concurrency = 2
         service.exponential.mean = "1ms"
     "#};
     let values = |sample: &str| {
         let thresholds = "--require utilization<99% --require read.p99<1s --require recovery<1s";
-        let results = run(text, &format!("--set sample={sample} {thresholds}"));
+        let results = run(
+            text,
+            &format!("{options} --set sample={sample} {thresholds}"),
+        );
         [0, 1, 2].map(|position| {
             let check = &results["thresholds"][position];
             check["value"].as_f64().unwrap_or_else(|| panic!("{check}"))
         })
     };
 
-    for (sampled, full) in values("200000").into_iter().zip(values("off")) {
-        assert_near(sampled, full, 0.15 * full);
+    let pairs = values("200000").into_iter().zip(values("off"));
+    for ((sampled, full), tolerance) in pairs.zip([0.03, 0.15, 0.15]) {
+        assert_near(sampled, full, tolerance * full);
     }
+}
+
+#[test]
+#[ignore = "slow"]
+fn sample_of_ranges_matches_a_full_run() {
+    assert_sample_matches_a_full_run(
+        "--set db.layout=ranges --set db.keys.count=10000000 --set app.reads=4800/s",
+    );
+}
+
+#[test]
+#[ignore = "slow"]
+fn sample_of_shards_matches_a_full_run() {
+    assert_sample_matches_a_full_run("");
+}
+
+#[test]
+#[ignore = "slow"]
+fn sample_of_skewed_shards_matches_a_full_run() {
+    assert_sample_matches_a_full_run("--set namespace.db.keys.popularity.zipf=0.9");
+}
+
+#[test]
+#[ignore = "slow"]
+fn sample_with_a_slow_machine_matches_a_full_run() {
+    assert_sample_matches_a_full_run(
+        "--set fault.disk.what.site-slow={at='IAD.3',machine_count=2,factor=1.4} \
+         --set fault.disk.start=30s --set fault.disk.for=60s",
+    );
+}
+
+/// The sample has about as many keys as there are machines. The dead primary takes 50 writes per
+/// second, and is replaced after 10 s.
+#[test]
+#[ignore = "slow"]
+fn sample_finds_one_of_thousands_of_machines() {
+    let options = "--set db.machines=2000 --set app.writes=100000/s --set sample=50000";
+
+    assert_near(
+        checked_value(FIFTY_PRIMARIES, "write.failed_requests<1", options),
+        500.0,
+        100.0,
+    );
 }
 
 #[test]
@@ -397,5 +441,27 @@ fn impossible_machine_faults_are_rejected() {
         );
         let output = dir.edgelag("check s.toml").run();
         assert!(output.stderr().contains(message), "{}", output.stderr());
+    }
+}
+
+/// The fault would give the keys separate logs, and so change these results even before it starts.
+#[test]
+fn machine_faults_reject_what_relies_on_one_log() {
+    let deploy = "client.deploy = { at = 'IAD', arrivals.every = '1s', \
+                  steps = [{ write = 'db', key = 'a' }, { write = 'db', key = 'b' }] }\n\
+                  client.visit = { at = 'IAD', arrivals.every = '1s', \
+                  steps = [{ read = 'db', key = 'b' }, { read = 'db', key = 'a' }] }";
+    let users = "client.users = { at = 'IAD', reads = '1/s', writes = '1/s', sessions.users = 1 }";
+    let with_token =
+        FIFTY_PRIMARIES.replace("machines = 50", "machines = 50\ntoken.when_behind = 'wait'");
+
+    for text in [
+        format!("{deploy}\n{FIFTY_PRIMARIES}"),
+        format!("{users}\n{with_token}"),
+    ] {
+        let dir = TestDir::empty().file("s.toml", text);
+        let errors = dir.edgelag("check s.toml").run();
+        let errors = errors.stderr();
+        assert!(errors.contains("can't follow single machines"), "{errors}");
     }
 }

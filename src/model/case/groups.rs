@@ -166,14 +166,25 @@ impl GroupLayout {
         !self.splits.is_empty()
     }
 
-    /// Returns the machines at `location` whose load the faults change in the same way as that of
-    /// `machine`, or `None` if that's all of them.
-    pub fn machines_like(&self, location: LocationIx, machine: u32) -> Option<Range<u32>> {
+    /// Returns true if a fault hits a machine that holds `key`, and spares others of its replica.
+    pub fn is_singled_out(&self, key: KeyId) -> bool {
+        self.splits
+            .iter()
+            .any(|split| split.position_of(split.sharding.machine_for(key)) + 1 < split.ends.len())
+    }
+
+    /// Cuts the machines at `location` into ranges whose load the faults change in the same way.
+    /// Returns `None` if that's all of them.
+    pub fn machine_ranges_at(&self, location: LocationIx) -> Option<Vec<Range<u32>>> {
         let split = self
             .splits
             .iter()
             .find(|split| split.at.contains(&location))?;
-        Some(split.range(split.position_of(machine)))
+        Some(
+            (0..split.ends.len())
+                .map(|position| split.range(position))
+                .collect(),
+        )
     }
 
     fn leader_count(&self) -> usize {

@@ -105,6 +105,22 @@ impl Sharding {
         };
         owned_keys / keys.len() as f64 / even_fraction
     }
+
+    /// Like [`Sharding::relative_load`], but only for those of the `keys` that are on the machines
+    /// `among`, and relative to an even split over these. There must be such a key.
+    #[inline]
+    pub fn relative_load_among(
+        &self,
+        keys: &Range<u32>,
+        machines: &Range<u32>,
+        among: &Range<u32>,
+    ) -> f64 {
+        let load = self.relative_load(keys, machines);
+        if among.len() == self.machines as usize {
+            return load;
+        }
+        load / self.relative_load(keys, among)
+    }
 }
 
 /// One hash of keys to machines, with a count of where it puts the keys that matter for the load.

@@ -288,10 +288,17 @@ fn machine_fault_error(
             );
         }
 
-        // The fault would split the log, and a token would then wait for fewer writes even before it.
-        let has_log_token = namespace.policy.initial_leader().is_some()
-            && case.clients(index).any(ClientGroup::has_position_token);
-        if count < machines && has_log_token {
+        // The fault would split the log, which then orders fewer writes even before the fault.
+        let splits_log = count < machines && namespace.policy.initial_leader().is_some();
+        if splits_log && requires_order_of_keys(case, index) {
+            let message =
+                format!("a flow that compares two keys of `{name}` can't follow single machines");
+            return error(
+                message,
+                "give the step requires = \"nothing\", or remove `machine_count`",
+            );
+        }
+        if splits_log && case.clients(index).any(ClientGroup::has_position_token) {
             let message = format!(
                 "a `token` that covers the whole log of `{name}` can't follow single machines"
             );
@@ -307,6 +314,17 @@ fn machine_fault_error(
     }
     let message = "`machine_count` has no effect: there are no replicas at these locations";
     error(message.to_owned(), "remove it")
+}
+
+/// Returns true if a flow reads one key of a namespace, and requires a matching version of another.
+fn requires_order_of_keys(case: &UnplannedCase, index: NamespaceIx) -> bool {
+    case.flows.iter().any(|flow| {
+        flow.steps.iter().any(|step| {
+            step.requirement.is_some_and(|requirement| {
+                step.key.origin == index && flow.steps[requirement.step].key != step.key
+            })
+        })
+    })
 }
 
 struct StationBuilder<'a> {

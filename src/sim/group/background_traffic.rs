@@ -187,7 +187,6 @@ impl ReplicaGroup<'_> {
         let fractions = fractions.unwrap_or_else(|| self.background_fractions(trial));
         let has_leader = self.spec.policy.initial_leader().is_some();
 
-        let key_fraction = self.spec.groups.key_fraction(self.id.group);
         self.background.rates.clear();
         let mut is_steady = true;
         for fraction in &fractions {
@@ -205,7 +204,7 @@ impl ReplicaGroup<'_> {
                     Some(self.placement.at[nearest])
                 };
                 let rate = self.background.rates.entry(coordinator).or_default();
-                *rate += key_fraction * background_fraction * stream.process.rate_at(now);
+                *rate += background_fraction * stream.process.rate_at(now);
                 is_steady &= stream.process.is_steady();
             }
         }
@@ -228,11 +227,23 @@ impl ReplicaGroup<'_> {
         for &client_group in &self.spec.client_groups {
             let unsampled_fraction = |kind| {
                 let choice = trial.keys[client_group].for_kind(kind);
-                (1.0 - sample
-                    .keys(self.id.namespace)
-                    .map(|key| choice.mean_fraction(key))
-                    .sum::<f64>())
-                .max(0.0)
+                let (mut sampled, mut represented, mut in_group) = (0.0, 0.0, 0.0);
+                for key in sample.keys(self.id.namespace) {
+                    let fraction = choice.mean_fraction(key);
+                    let others = trial.stratum_size(self.id.namespace, key).saturating_sub(1);
+                    sampled += fraction;
+                    represented += fraction * others as f64;
+                    if self.spec.groups.group_for(key) == self.id.group {
+                        in_group += fraction * others as f64;
+                    }
+                }
+
+                let share = if represented > 0.0 {
+                    in_group / represented
+                } else {
+                    self.spec.groups.key_fraction(self.id.group)
+                };
+                share * f64::max(1.0 - sampled, 0.0)
             };
 
             fractions.push(BackgroundFractions {

@@ -34,7 +34,7 @@ impl<'a> Link<'a> {
             busy_since: Time::MIN,
             transients: Transients::default(),
             egress: Segmented::new(0, &trial.grid),
-            sampled: rules.map(|rules| SampledQueue::new(trial, rules, Resource::Link(at))),
+            sampled: rules.map(|rules| SampledQueue::new(trial, rules, Resource::Link(at), 0..1)),
         }
     }
 

@@ -2,11 +2,12 @@
 //! FIFO queue.
 
 use std::collections::VecDeque;
+use std::ops::Range;
 
 use slab::Slab;
 
 use edgelag_base::{Duration, KeyId, NamespaceIx, StationIx, Time};
-use edgelag_model::case::{QueueRules, Resource};
+use edgelag_model::case::{Load, QueueRules, Resource};
 use edgelag_model::faults::{Fault, FaultSchedule};
 use edgelag_model::replication::Message;
 use edgelag_model::station::{Balance, ServerRole, ServiceKind, StationOwner, StationSpec};
@@ -23,10 +24,12 @@ pub(super) struct Station<'a> {
     trial: &'a Trial<'a>,
     pub(super) index: StationIx,
     pub(super) spec: &'a StationSpec,
-    /// A sampled station has a single machine, which queues only background work.
+    /// Consecutive ranges of machines whose load the faults change in the same way.
+    ranges: Vec<Range<u32>>,
+    /// A sampled station has one machine per range, which queues only background work.
     machines: Vec<Machine>,
-    /// `None` unless the trial is sampled and the concurrency is limited.
-    pub(super) sampled: Option<SampledQueue<'a>>,
+    /// Parallel to `ranges`, but empty unless the trial is sampled and the concurrency is limited.
+    sampled: Vec<SampledQueue<'a>>,
     /// The number of waiting requests across all machines.
     pub(super) waiting: u64,
     /// When the last request that the sampled queue admitted starts its service.
@@ -78,11 +81,20 @@ impl<'a> Station<'a> {
         index: StationIx,
     ) -> Station<'a> {
         let spec = &trial.case.stations[index];
-        let rules = spec.concurrency.and(rules);
-        let machine_count = if rules.is_some() {
-            1
+        let ranges = machine_ranges(trial, spec);
+        let sampled: Vec<SampledQueue> = match spec.concurrency.and(rules) {
+            Some(rules) => ranges
+                .iter()
+                .map(|range| {
+                    SampledQueue::new(trial, rules, Resource::Servers(index), range.clone())
+                })
+                .collect(),
+            None => Vec::new(),
+        };
+        let machine_count = if sampled.is_empty() {
+            spec.sharding.machines as usize
         } else {
-            spec.sharding.machines
+            sampled.len()
         };
         let idle_machine = |_| Machine {
             busy: 0,
@@ -96,7 +108,8 @@ impl<'a> Station<'a> {
             index,
             spec,
             machines: (0..machine_count).map(idle_machine).collect(),
-            sampled: rules.map(|rules| SampledQueue::new(trial, rules, Resource::Servers(index))),
+            ranges,
+            sampled,
             waiting: 0,
             sampled_backlog_until: Time::MIN,
             machine_faults_start: machine_faults_start(trial, spec),
@@ -106,11 +119,16 @@ impl<'a> Station<'a> {
     }
 
     pub(super) fn expect_burst(&mut self, namespace: NamespaceIx, now: Time) {
-        if let Some(queue) = &mut self.sampled
-            && self.spec.serves(namespace)
-        {
-            queue.expect_burst(now);
+        if self.spec.serves(namespace) {
+            for queue in &mut self.sampled {
+                queue.expect_burst(now);
+            }
         }
+    }
+
+    /// Returns the load on the busiest machine of each range. Empty unless the queue is sampled.
+    pub(super) fn sampled_loads(&self) -> Vec<Load> {
+        self.sampled.iter().map(SampledQueue::load).collect()
     }
 
     /// Returns the longest wait among the requests that are in the queue at `now`, as far as it's known.
@@ -134,7 +152,8 @@ impl<'a> Station<'a> {
         let now = context.now();
         self.count_demand(context, task);
 
-        if let Some(queue) = &mut self.sampled {
+        let machine = self.machine_for(task.weight_key.key);
+        if let Some(queue) = self.sampled.get_mut(machine) {
             let policy = &self.trial.case.namespaces[task.weight_key.namespace].policy;
             let is_in_quorum =
                 policy.may_await_quorum() && ServerRole::Replicas.kinds().contains(&task.work);
@@ -155,7 +174,6 @@ impl<'a> Station<'a> {
             return Submission::Accepted;
         }
 
-        let machine = self.machine_for(task.weight_key.key);
         if self.has_free_server(machine) || now < self.trial.case.plan.queues_start_at {
             self.count_wait(now, now, task.weight_key);
             self.start_service(context, task, job(), TaskClass::Foreground, now);
@@ -234,11 +252,10 @@ impl<'a> Station<'a> {
             }
         }
 
-        if let Some(queue) = &mut self.sampled
-            && self.machines[0].busy == 0
-            && (!caches_only || !lost_jobs.is_empty())
-        {
-            queue.clear();
+        for (queue, machine) in self.sampled.iter_mut().zip(&self.machines) {
+            if machine.busy == 0 && (!caches_only || !lost_jobs.is_empty()) {
+                queue.clear();
+            }
         }
         lost_jobs
     }
@@ -255,11 +272,17 @@ impl<'a> Station<'a> {
         self.counters
     }
 
+    /// Returns the position in `machines` that serves `key`.
     fn machine_for(&self, key: KeyId) -> usize {
-        match self.sampled {
-            Some(_) => 0,
-            None => self.spec.sharding.machine_for(key) as usize,
+        match self.sampled.len() {
+            0 => self.spec.sharding.machine_for(key) as usize,
+            1 => 0,
+            _ => self.range_position(self.spec.sharding.machine_for(key)),
         }
+    }
+
+    fn range_position(&self, machine: u32) -> usize {
+        self.ranges.partition_point(|range| range.end <= machine)
     }
 
     fn has_free_server(&self, machine: usize) -> bool {
@@ -287,7 +310,7 @@ impl<'a> Station<'a> {
 
     fn serve_background(&mut self, context: &mut Context, machine: usize) {
         let now = context.now();
-        let Some(queue) = &mut self.sampled else {
+        let Some(queue) = self.sampled.get_mut(machine) else {
             while self.has_free_server(machine)
                 && let Some((task, job)) = self.machines[machine].background.pop_front()
             {
@@ -340,7 +363,7 @@ impl<'a> Station<'a> {
     fn release_server(&mut self, service: &InService, now: Time) {
         let machine = self.machine_for(service.weight_key.key);
         self.machines[machine].busy -= 1;
-        if let Some(queue) = &mut self.sampled
+        if let Some(queue) = self.sampled.get_mut(machine)
             && service.class == TaskClass::Background
         {
             queue.background = None;
@@ -456,28 +479,22 @@ impl Station<'_> {
 
         // A fault moves load to some machines, so only the trial can tell which is then the busiest.
         let (factor, machines) = match sharding.balance {
-            Balance::Even if has_failed => (scaled, Some(self.machines_like(machine, at))),
+            Balance::Even if has_failed => (scaled, Some(self.range_of(machine).clone().into())),
             Balance::Even => (requests, None),
             Balance::Ranked if !has_failed => (if machine == 0 { scaled } else { 0 }, None),
+            Balance::Ranked if !self.sampled.is_empty() => {
+                // A sample measures only the busiest machine of each range.
+                let first = self.range_of(machine).start;
+                let factor = if machine == first { scaled } else { 0 };
+                (factor, Some(MachineRange::single(first)))
+            }
             Balance::Ranked | Balance::Scattered => (scaled, Some(MachineRange::single(machine))),
         };
         LoadWeight { factor, machines }
     }
 
-    /// Returns the machines whose load the faults change in the same way as that of `machine`.
-    fn machines_like(&self, machine: u32, at: Time) -> MachineRange {
-        // A sample has too few keys on one machine, and only models faults that keep the load even.
-        if let Some(queue) = &self.sampled {
-            return queue.running_machines(at).into();
-        }
-
-        let similar = match self.spec.owner {
-            StationOwner::Namespace(index, _) => self.trial.case.namespaces[index]
-                .groups
-                .machines_like(self.spec.at, machine),
-            StationOwner::Location => None,
-        };
-        similar.unwrap_or(0..self.spec.sharding.machines).into()
+    fn range_of(&self, machine: u32) -> &Range<u32> {
+        &self.ranges[self.range_position(machine)]
     }
 
     /// Weights requests like [`Station::machine_weight`]. To reduce variance, spreads a sampled
@@ -485,16 +502,38 @@ impl Station<'_> {
     #[inline]
     fn stratum_weight(&self, weight_key: SampleWeightKey, at: Time, requests: u64) -> LoadWeight {
         let sharding = &self.spec.sharding;
-        if self.sampled.is_none() || sharding.balance == Balance::Even {
-            return self.machine_weight(sharding.machine_for(weight_key.key), at, requests);
+        let machine = sharding.machine_for(weight_key.key);
+        if self.sampled.is_empty() || sharding.balance == Balance::Even {
+            return self.machine_weight(machine, at, requests);
         }
 
-        let relative_load = sharding.relative_load(&weight_key.stratum(self.trial, at), &(0..1));
+        let has_failed = at >= self.machine_faults_start;
+        let all = 0..sharding.machines;
+        let range = if has_failed {
+            self.range_of(machine)
+        } else {
+            &all
+        };
+        let busiest = range.start..range.start + 1;
+        let keys = weight_key.stratum(self.trial, at);
+        let relative_load = sharding.relative_load_among(&keys, &busiest, range)
+            * (all.len() as f64 / range.len() as f64);
         LoadWeight {
             factor: (requests as f64 * relative_load).round() as u64,
-            machines: None,
+            machines: has_failed.then(|| busiest.into()),
         }
     }
+}
+
+/// Cuts the machines of `station` into ranges whose load the faults change in the same way.
+fn machine_ranges(trial: &Trial, station: &StationSpec) -> Vec<Range<u32>> {
+    let ranges = match station.owner {
+        StationOwner::Namespace(index, ServerRole::Replicas) => trial.case.namespaces[index]
+            .groups
+            .machine_ranges_at(station.at),
+        StationOwner::Namespace(..) | StationOwner::Location => None,
+    };
+    ranges.unwrap_or_else(|| std::iter::once(0..station.sharding.machines).collect())
 }
 
 /// Returns when a fault first hits some machines of the replicas that `station` belongs to, or

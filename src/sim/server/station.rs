@@ -218,28 +218,32 @@ impl<'a> Stations<'a> {
     ) -> Option<UnmodeledQueue> {
         trial.sample.as_ref()?;
         let case = trial.case;
-        let load = |resource| match resource {
-            Resource::Servers(index) => self.all[index].sampled.as_ref().map(SampledQueue::load),
-            Resource::Link(at) => self.links[at].sampled.as_ref().map(SampledQueue::load),
+        let loads = |resource| match resource {
+            Resource::Servers(index) => self.all[index].sampled_loads(),
+            Resource::Link(at) => self.links[at]
+                .sampled
+                .iter()
+                .map(SampledQueue::load)
+                .collect(),
             Resource::Quota(index, limit) => {
                 let reads = namespaces[index].all.origin_requests as f64;
-                Some(case.quota_load(
-                    index,
-                    limit,
-                    reads / case.plan.duration.since(case.plan.warmup).as_secs_f64(),
-                ))
+                let seconds = case.plan.duration.since(case.plan.warmup).as_secs_f64();
+                vec![case.quota_load(index, limit, reads / seconds)]
             }
         };
 
         let rules = QueueRules::new(case);
-        let unmodeled_queues = case.resources().into_iter().filter_map(|resource| {
-            let load = load(resource)?;
-            match rules.model(resource, load) {
-                QueueModel::Unmodeled(queue) => Some(queue),
-                QueueModel::Busy | QueueModel::Uncontended => None,
+        let mut unmodeled_queues = Vec::new();
+        for resource in case.resources() {
+            for load in loads(resource) {
+                if let QueueModel::Unmodeled(queue) = rules.model(resource, load) {
+                    unmodeled_queues.push(queue);
+                }
             }
-        });
-        unmodeled_queues.min_by_key(|queue| Reverse(queue.reach))
+        }
+        unmodeled_queues
+            .into_iter()
+            .min_by_key(|queue| Reverse(queue.reach))
     }
 
     pub(crate) fn into_counters(self) -> Vec<Segmented<StationCounters>> {

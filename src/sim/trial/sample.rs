@@ -9,7 +9,10 @@ use rand::RngExt;
 use rustc_hash::FxHashMap;
 
 use edgelag_base::{Duration, FlowIx, KeyId, NamespaceIx, Rng, RngStream, Time};
-use edgelag_model::case::{Band, CacheGroup, Case, ClientGroup, Item, Plan, Ranking, SamplingPlan};
+use edgelag_model::case::{
+    Band, CacheGroup, Case, ClientGroup, GroupLayout, Item, Plan, Ranking, SampledNamespace,
+    SamplingPlan,
+};
 use edgelag_model::workload::OpKind;
 
 use crate::counters::{Segmented, weighted};
@@ -62,6 +65,8 @@ struct Stratum {
     /// The first item, or `None` if shuffling makes the stratum noncontiguous.
     first: Option<u32>,
     width: u32,
+    /// How many of these items it covers: those on failed machines, or else all the others.
+    members: u32,
 }
 
 impl DrawnItem {
@@ -176,7 +181,8 @@ impl<'a> DrawnSample<'a> {
 
         let windows = draw_windows(plan, rng_stream.named("time"));
         let rare_events = RareEvent::list(case, plan, &writers, &windows);
-        let draw_items = |group| DrawnItems::draw(plan, group, keys, &rare_events, rng_stream);
+        let draw_items =
+            |group| DrawnItems::draw(case, plan, group, keys, &rare_events, rng_stream);
         let items = (0..plan.items.len()).map(draw_items).collect();
 
         let mut sample = DrawnSample {
@@ -559,6 +565,7 @@ impl SampleWeightKey {
 impl DrawnItems {
     /// Draws a stratified sample of items for one namespace group.
     fn draw(
+        case: &Case,
         plan: &SamplingPlan,
         group: usize,
         keys: &[ClientKeys],
@@ -570,8 +577,10 @@ impl DrawnItems {
             .map(|ranking| ItemOrder::new(ranking, keys))
             .collect();
 
+        let failed_machines = FailedMachines::new(case, plan, group);
         let mut rng = parent.substream(group as u64).rng();
         let mut drawn = DrawnItems::default();
+        let mut ranks = Vec::new();
         for (position, order) in orders.iter().enumerate() {
             // Every ranking contains every item. To avoid drawing an item twice, draw it only from
             // the ranking where its stratum is narrowest.
@@ -587,21 +596,43 @@ impl DrawnItems {
                 let extent = Stratum {
                     first: order.shuffled_by.is_none().then_some(stratum.start),
                     width,
+                    members: width,
+                };
+                let rank_at = |nth: u32| {
+                    stratum.start + ((u64::from(offset) + u64::from(nth)) % u64::from(width)) as u32
                 };
 
-                // Each rare event needs its own item, and one more item must have no events. Drop
-                // the events that don't fit in this stratum.
-                let events = &events[..events.len().min(width as usize - 1)];
-                for nth in 0..=events.len() {
-                    if let Some(item) = owned_at(stratum.start + (offset + nth as u32) % width) {
-                        drawn.add(
-                            item,
-                            extent,
-                            &events[..nth],
-                            events.get(nth),
-                            parent,
-                            &mut rng,
-                        );
+                // The keys of failed machines are few and differ from the rest, so they get their own
+                // representatives.
+                let is_hit = |rank| failed_machines.hold(order.item_at(rank));
+                let hit_count =
+                    failed_machines.count_in(width, |nth| is_hit(rank_at(nth)), &mut rng);
+
+                for (are_hit, count) in [(false, width - hit_count), (true, hit_count)] {
+                    // Each rare event needs its own item, and one more item must have no events. Drop
+                    // the events that don't fit in this stratum.
+                    let members = (0..width)
+                        .map(rank_at)
+                        .filter(|&rank| is_hit(rank) == are_hit);
+                    ranks.clear();
+                    ranks.extend(members.take((events.len() + 1).min(count as usize)));
+                    let events = &events[..ranks.len().saturating_sub(1)];
+
+                    for (nth, &rank) in ranks.iter().enumerate() {
+                        if let Some(item) = owned_at(rank) {
+                            let extent = Stratum {
+                                members: count,
+                                ..extent
+                            };
+                            drawn.add(
+                                item,
+                                extent,
+                                &events[..nth],
+                                events.get(nth),
+                                parent,
+                                &mut rng,
+                            );
+                        }
                     }
                 }
             }
@@ -623,7 +654,7 @@ impl DrawnItems {
         let event_probability = |event: &RareEvent| event.arrivals_for(item).probability();
         let mut drawn = DrawnItem {
             stratum,
-            weight: stratum.width.into(),
+            weight: stratum.members.into(),
             dither: 0.0,
             decided_events: absent.len() + usize::from(forced.is_some()),
         };
@@ -651,6 +682,51 @@ impl DrawnItems {
             self.forced_arrivals
                 .extend(event.arrivals_for(item).draw_nonempty(rng_stream));
         }
+    }
+}
+
+/// Finds the items of one namespace group that are on a machine that a fault singles out.
+struct FailedMachines<'a> {
+    /// The namespaces that have such machines.
+    namespaces: Vec<(&'a GroupLayout, &'a SampledNamespace)>,
+    /// The most items to look at in one stratum.
+    max_examined: u32,
+}
+
+impl<'a> FailedMachines<'a> {
+    fn new(case: &'a Case, plan: &'a SamplingPlan, group: usize) -> FailedMachines<'a> {
+        /// Enough to find the share of one machine in 100 to within 1%.
+        const MAX_EXAMINED: u64 = 1 << 20;
+
+        let layouts = case.namespaces.iter().map(|namespace| &namespace.groups);
+        let namespaces = layouts.zip(&plan.namespaces).filter(|(groups, sampled)| {
+            sampled.strata_index == group && groups.has_machine_faults()
+        });
+        FailedMachines {
+            namespaces: namespaces.collect(),
+            max_examined: MAX_EXAMINED.div_ceil(plan.items[group].drawn_count().max(1)) as u32,
+        }
+    }
+
+    fn hold(&self, item: Item) -> bool {
+        self.namespaces.iter().any(|(groups, sampled)| {
+            sampled
+                .item_keys(item)
+                .any(|key| groups.is_singled_out(key))
+        })
+    }
+
+    /// Estimates, without bias, how many of a stratum's `width` items they hold. `holds` tests the
+    /// item at a position, counting from a random one.
+    fn count_in(&self, width: u32, holds: impl Fn(u32) -> bool, rng: &mut Rng) -> u32 {
+        if self.namespaces.is_empty() {
+            return 0;
+        }
+
+        let examined = width.min(self.max_examined);
+        let held = (0..examined).filter(|&nth| holds(nth)).count();
+        let estimate = held as f64 * f64::from(width) / f64::from(examined);
+        (round_randomly(estimate, rng) as u32).min(width)
     }
 }
 

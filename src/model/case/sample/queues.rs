@@ -200,31 +200,18 @@ impl<'a> QueueRules<'a> {
         }
     }
 
-    /// Names what keeps a sample from telling which of the machines of `resource` is the busiest.
-    fn unknown_skew(&self, resource: Resource) -> Option<&'static str> {
-        let sharding = self.case.queue_size(resource).sharding;
-        let mut namespaces = self.namespaces_using(resource);
-        if sharding.balance == Balance::Scattered {
-            Some("hot keys on unknown machines")
-        } else if sharding.machines > 1 && namespaces.any(|index| self.has_uneven_faults(index)) {
-            Some("faults on some of their machines")
-        } else {
-            None
+    /// Returns true if only a full trial can tell which of the machines of `resource` is the busiest.
+    fn is_scattered(&self, resource: Resource) -> bool {
+        // With ranges, the hot keys of a failed machine can move to any other.
+        let moves_keys = |index: NamespaceIx| {
+            let namespace = &self.case.namespaces[index];
+            namespace.placement.layout == KeyLayout::Ranges && namespace.groups.has_machine_faults()
+        };
+        match self.case.queue_size(resource).sharding.balance {
+            Balance::Even => false,
+            Balance::Ranked => self.namespaces_using(resource).any(moves_keys),
+            Balance::Scattered => true,
         }
-    }
-
-    /// Returns true if a fault can leave the running machines of a replica unequally busy. With ranges
-    /// of equally popular keys, the load of a dead machine spreads evenly.
-    fn has_uneven_faults(&self, index: NamespaceIx) -> bool {
-        let namespace = &self.case.namespaces[index];
-        let mut effects = self
-            .case
-            .faults_affecting(index)
-            .map(|(_, fault)| &fault.effect);
-        let stays_even = namespace.placement.layout == KeyLayout::Ranges
-            && namespace.sharding[0].balance == Balance::Even
-            && effects.all(|effect| effect.stops_replicas() && effect.machines().is_some());
-        namespace.groups.has_machine_faults() && !stays_even
     }
 
     /// Classifies `resource` as uncontended, busy, or unmodeled under `load`.
@@ -242,11 +229,11 @@ impl<'a> QueueRules<'a> {
         );
         let negligible_wait = NEGLIGIBLE_WAIT * self.min_replica_delay(resource);
         let delays_fanout = self.fanout_backlog(resource) * load.service > negligible_wait;
-        let unknown_skew = self.unknown_skew(resource);
+        let is_scattered = self.is_scattered(resource);
         if congestion.waiting_probability <= MAX_WAITING_PROBABILITY
             && !congestion.may_reject
             && !delays_fanout
-            && unknown_skew.is_none()
+            && !is_scattered
         {
             return QueueModel::Uncontended;
         }
@@ -263,8 +250,8 @@ impl<'a> QueueRules<'a> {
         let mean_wait =
             congestion.waiting_probability * load.service / (2.0 * (size.concurrency - load.busy));
 
-        let reason = if let Some(cause) = unknown_skew {
-            format!("with {cause}")
+        let reason = if is_scattered {
+            "with hot keys on unknown machines".to_owned()
         } else if let Some(feature) = self.constraints.worst_non_poisson_feature(min_severity) {
             format!("with {feature}")
         } else if is_near_limit && !follows_load {
@@ -295,7 +282,7 @@ impl<'a> QueueRules<'a> {
             },
         ) {
             QueueImpact::Overload
-        } else if is_near_limit || unknown_skew.is_some() || self.waits_change_traffic() {
+        } else if is_near_limit || is_scattered || self.waits_change_traffic() {
             QueueImpact::Traffic
         } else {
             QueueImpact::Timing

@@ -36,17 +36,17 @@ use crate::trial::sample::SampleWeightKey;
 pub(super) use quorum_waits::QuorumWaits;
 pub(super) use shadow::Service;
 
-/// The queueing model for one station or link in a sampled trial.
+/// The queueing model for one link in a sampled trial, or for the machines of a station that the same
+/// faults hit.
 pub(super) struct SampledQueue<'a> {
     trial: &'a Trial<'a>,
     resource: Resource,
     size: QueueSize<'a>,
+    machines: Range<u32>,
     /// Sorted by load, busiest first.
     groups: Vec<MachineGroup>,
     mix: ServiceMix<'a>,
     slowdowns: Slowdowns,
-    /// The time range of each fault that takes down some of the machines, and how many.
-    outages: Vec<(Range<Time>, u32)>,
     /// The largest burst, in requests, that a replication log or purge can enqueue ahead of an
     /// arrival. Zero in optimistic trials, on links, and if the burst is too large to model.
     max_burst: f64,
@@ -85,16 +85,17 @@ impl<'a> SampledQueue<'a> {
         trial: &'a Trial<'a>,
         rules: &QueueRules,
         resource: Resource,
+        machines: Range<u32>,
     ) -> SampledQueue<'a> {
         let size = trial.case.queue_size(resource);
+        let cluster_size = cluster_size(trial.case, resource);
         SampledQueue {
             trial,
             resource,
             size,
-            groups: MachineGroup::partition(trial, size, cluster_size(trial.case, resource)),
+            groups: MachineGroup::partition(trial, size, &machines, cluster_size),
             mix: ServiceMix::default(),
-            slowdowns: Slowdowns::new(trial, resource),
-            outages: machine_outages(trial, resource),
+            slowdowns: Slowdowns::new(trial, resource, machines.start),
             max_burst: match QueueBias::for_trial(trial.number) {
                 QueueBias::Pessimistic => rules.tolerated_burst(resource),
                 QueueBias::Optimistic => 0.0,
@@ -104,7 +105,8 @@ impl<'a> SampledQueue<'a> {
             pending_gap: 0.0,
             burst_until: Time::MIN,
             peak_utilization: 0.0,
-            rng: rng_stream(trial, resource).rng(),
+            rng: rng_stream(trial, resource, machines.start).rng(),
+            machines,
         }
     }
 
@@ -130,8 +132,7 @@ impl<'a> SampledQueue<'a> {
 
         let sharding = self.size.sharding;
         let keys = weight_key.stratum(self.trial, now);
-        let servers = self.size.concurrency * self.running_machines(now).len() as f64;
-        let even_work = weight * service.mean / servers;
+        let even_work = weight * service.mean / self.servers();
         let machine = sharding.machine_for(weight_key.key);
         let target_group = self
             .groups
@@ -147,7 +148,7 @@ impl<'a> SampledQueue<'a> {
             },
         ) in self.groups.iter_mut().enumerate()
         {
-            let work = even_work * sharding.relative_load(&keys, machines);
+            let work = even_work * sharding.relative_load_among(&keys, machines, &self.machines);
             backlog.observe(elapsed, work, conditions);
             let wait = backlog.wait();
             if index == target_group {
@@ -191,37 +192,21 @@ impl<'a> SampledQueue<'a> {
         let MachineGroup {
             machines, backlog, ..
         } = &self.groups[0];
+        let keys = weight_key.stratum(self.trial, now);
         let relative_load = self
             .size
             .sharding
-            .relative_load(&weight_key.stratum(self.trial, now), machines);
-        let requests = weight_key.concurrent_weight(self.trial, now) as f64 * relative_load
-            / self.recovering_fraction(now);
-        let work =
-            requests * service.mean * self.slowdowns.factor_at(now) / self.size.total_concurrency();
+            .relative_load_among(&keys, machines, &self.machines);
+        let requests = weight_key.concurrent_weight(self.trial, now) as f64 * relative_load;
+        let work = requests * service.mean * self.slowdowns.factor_at(now) / self.servers();
 
         let idle_time = now.since(self.last_arrival.unwrap_or(now)).as_secs_f64();
         let wait = (backlog.wait().unwrap_or(0.0) - idle_time).max(0.0);
         from_seconds(wait + work / (1.0 - backlog.utilization.value).max(MIN_SPARE_CAPACITY))
     }
 
-    /// Returns the machines that are up, and so share the requests that arrive.
-    pub(super) fn running_machines(&self, now: Time) -> Range<u32> {
-        let active = self
-            .outages
-            .iter()
-            .filter(|(times, _)| times.contains(&now));
-        let down = active.map(|&(_, count)| count).max().unwrap_or(0);
-        down..self.size.sharding.machines
-    }
-
-    /// Returns the fraction of the machines that share the catch-up work: those that were last down.
-    fn recovering_fraction(&self, now: Time) -> f64 {
-        let ended = self.outages.iter().filter(|(times, _)| times.end <= now);
-        match ended.max_by_key(|(times, _)| times.end) {
-            Some(&(_, count)) => f64::from(count) / f64::from(self.size.sharding.machines),
-            None => 1.0,
-        }
+    fn servers(&self) -> f64 {
+        self.size.concurrency * self.machines.len() as f64
     }
 
     /// Announces a burst, which the load estimate would be too slow to tell from sampling noise.
@@ -351,20 +336,25 @@ impl<'a> SampledQueue<'a> {
 }
 
 impl MachineGroup {
-    /// Groups the machines by load. `Balance::Ranked` yields groups of 1, 1, 2, 4, … machines, and
+    /// Groups `machines` by load. `Balance::Ranked` yields groups of 1, 1, 2, 4, … machines, and
     /// any other balance yields a single group.
-    fn partition(trial: &Trial, size: QueueSize, cluster_size: f64) -> Vec<MachineGroup> {
+    fn partition(
+        trial: &Trial,
+        size: QueueSize,
+        machines: &Range<u32>,
+        cluster_size: f64,
+    ) -> Vec<MachineGroup> {
         const MAX_SHADOWS: u32 = 64;
 
         let case = trial.case;
         let is_steady = case.faults.is_empty() && !case.has_incidents() && !case.has_daily_curve();
         let weight = case.max_typical_weights().reads.arithmetic;
         let mut groups = Vec::new();
-        let mut start = 0;
-        while start < size.sharding.machines {
+        let mut start = machines.start;
+        while start < machines.end {
             let end = match size.sharding.balance {
-                Balance::Ranked => (2 * start).clamp(1, size.sharding.machines),
-                Balance::Even | Balance::Scattered => size.sharding.machines,
+                Balance::Ranked => (2 * start - machines.start).clamp(start + 1, machines.end),
+                Balance::Even | Balance::Scattered => machines.end,
             };
             let shadow_budget = f64::from(end - start) * (STEPS_PER_VISIT / weight).min(1.0);
             let shadow = ShadowQueue::new(size.concurrency as u32, size.slots);
@@ -379,12 +369,12 @@ impl MachineGroup {
     }
 }
 
-/// The time range and service time multiplier of each slowdown fault at a station, sorted by start
+/// The time range and service time multiplier of each slowdown fault at a machine, sorted by start
 /// time.
 struct Slowdowns(VecDeque<(Range<Time>, f64)>);
 
 impl Slowdowns {
-    fn new(trial: &Trial, resource: Resource) -> Slowdowns {
+    fn new(trial: &Trial, resource: Resource, machine: u32) -> Slowdowns {
         let mut slowdowns = Vec::new();
         for occurrence in &trial.faults {
             if let Resource::Servers(station) = resource
@@ -395,11 +385,11 @@ impl Slowdowns {
                     ..
                 } = &trial.case.faults[usize::from(occurrence.fault)].effect
                 && at.contains(&trial.case.stations[station].at)
-                && (machines.is_none()
-                    || matches!(
-                        trial.case.stations[station].owner,
-                        StationOwner::Namespace(_, ServerRole::Replicas)
-                    ))
+                && machines.is_none_or(|count| {
+                    let owner = trial.case.stations[station].owner;
+                    machine < count
+                        && matches!(owner, StationOwner::Namespace(_, ServerRole::Replicas))
+                })
             {
                 slowdowns.push((occurrence.from..occurrence.until, *factor));
             }
@@ -421,29 +411,6 @@ impl Slowdowns {
             .map(|(_, factor)| factor)
             .product()
     }
-}
-
-/// Lists when faults take down some, but not all, of the machines of `resource`, and how many.
-fn machine_outages(trial: &Trial, resource: Resource) -> Vec<(Range<Time>, u32)> {
-    let Resource::Servers(station) = resource else {
-        return Vec::new();
-    };
-    let station = &trial.case.stations[station];
-    let StationOwner::Namespace(index, ServerRole::Replicas) = station.owner else {
-        return Vec::new();
-    };
-
-    let mut outages = Vec::new();
-    for occurrence in &trial.faults {
-        let effect = &trial.case.faults[usize::from(occurrence.fault)].effect;
-        if let Some(count) = effect.machines_at(index, station.at)
-            && effect.stops_replicas()
-            && count < station.sharding.machines
-        {
-            outages.push((occurrence.from..occurrence.until, count));
-        }
-    }
-    outages
 }
 
 /// Returns how many requests to `resource` come from the same arrival as a random one, at least 1.
@@ -481,7 +448,7 @@ fn from_seconds(seconds: f64) -> Duration {
     Duration::from_secs_f64(seconds)
 }
 
-fn rng_stream(trial: &Trial, resource: Resource) -> RngStream {
+fn rng_stream(trial: &Trial, resource: Resource, first_machine: u32) -> RngStream {
     let (stream, at) = match resource {
         Resource::Servers(station) => {
             let station = &trial.case.stations[station];
@@ -496,5 +463,9 @@ fn rng_stream(trial: &Trial, resource: Resource) -> RngStream {
         Resource::Link(at) => (trial.rng_stream.named("link"), at),
         Resource::Quota(..) => unreachable!("a quota has no queue"),
     };
-    stream.substream(trial.streams.location(at))
+    let stream = stream.substream(trial.streams.location(at));
+    match first_machine {
+        0 => stream,
+        _ => stream.substream(first_machine.into()),
+    }
 }
