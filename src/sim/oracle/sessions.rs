@@ -82,9 +82,9 @@ pub fn find_violations_within(history: &[SessionOp], max_comparisons: usize) -> 
     };
 
     let (mut operations, key_count) = to_compact_ops(history);
-    let mut keys = vec![KeyRecord::default(); key_count];
-    mark_operations_behind(&mut operations, &mut keys);
-    if !keys.iter().any(|key| key.has_operation_behind) {
+    mark_operations_behind(&mut operations, key_count);
+    let mut keys = vec![KeyRecord::default(); move_suspect_keys_first(&mut operations, key_count)];
+    if keys.is_empty() {
         return result;
     }
 
@@ -107,7 +107,7 @@ struct CompactOp {
     ended_at: Time,
     /// Index into the original history.
     index: u32,
-    /// A dense key ID, usable as a `Vec` index.
+    /// A dense key ID. See [`move_suspect_keys_first`].
     key: u32,
     rank: u32,
     is_write: bool,
@@ -138,10 +138,10 @@ fn to_compact_ops(history: &[SessionOp]) -> (Vec<CompactOp>, usize) {
     (operations, key_numbers.len())
 }
 
-/// Flags potential violations by setting [`CompactOp::is_behind`] and
-/// [`KeyRecord::has_operation_behind`]. `operations` must be sorted by start time.
-fn mark_operations_behind(operations: &mut [CompactOp], keys: &mut [KeyRecord]) {
-    let mut highest_ranks = vec![0; keys.len()];
+/// Flags potential violations by setting [`CompactOp::is_behind`].
+/// `operations` must be sorted by start time.
+fn mark_operations_behind(operations: &mut [CompactOp], key_count: usize) {
+    let mut highest_ranks = vec![0; key_count];
 
     for simultaneous in operations.chunk_by_mut(|a, b| a.started_at == b.started_at) {
         for operation in simultaneous.iter() {
@@ -150,13 +150,27 @@ fn mark_operations_behind(operations: &mut [CompactOp], keys: &mut [KeyRecord]) 
         }
 
         for operation in simultaneous {
-            let key = operation.key as usize;
-            if operation.rank < highest_ranks[key] {
-                operation.is_behind = true;
-                keys[key].has_operation_behind = true;
-            }
+            operation.is_behind = operation.rank < highest_ranks[operation.key as usize];
         }
     }
+}
+
+/// Renumbers the keys so that those with an operation behind come first, and returns their count.
+/// The others have no violations and need no [`KeyRecord`], which saves most of the memory.
+fn move_suspect_keys_first(operations: &mut [CompactOp], key_count: usize) -> usize {
+    let mut new_numbers = vec![None; key_count];
+    let mut count = 0;
+    for operation in operations.iter().filter(|operation| operation.is_behind) {
+        new_numbers[operation.key as usize].get_or_insert_with(|| {
+            count += 1;
+            count - 1
+        });
+    }
+
+    for operation in operations {
+        operation.key = new_numbers[operation.key as usize].unwrap_or(count + operation.key);
+    }
+    count as usize
 }
 
 /// Groups operations by client, preserving their order. Drops clients with only one operation,
@@ -177,12 +191,9 @@ fn group_by_session(history: &[SessionOp], operations: Vec<CompactOp>) -> Vec<Ve
     sessions
 }
 
-/// Per-key checker state.
+/// The checker's state for a key that has an operation behind.
 #[derive(Clone, Debug, Default)]
 struct KeyRecord {
-    /// Whether any operation on this key has [`CompactOp::is_behind`] set. If none does, the key
-    /// has no violations and the other fields stay empty.
-    has_operation_behind: bool,
     /// The highest version rank that the current session has read.
     highest_read: u32,
     /// The highest version rank that the current session has written.
@@ -385,8 +396,7 @@ fn check_within_session(
             keys[completed_op.key as usize].record(completed_op, session, position as u32);
         }
 
-        let key = &keys[operation.key as usize];
-        if key.has_operation_behind {
+        if let Some(key) = keys.get(operation.key as usize) {
             key.check_session_history(operation, &mut violated[operation.index as usize]);
             in_flight.push(position, operation.ended_at);
         }
@@ -394,9 +404,10 @@ fn check_within_session(
 
     // Reset the high-water marks for the next session.
     for operation in operations {
-        let key = &mut keys[operation.key as usize];
-        key.highest_read = 0;
-        key.highest_written = 0;
+        if let Some(key) = keys.get_mut(operation.key as usize) {
+            key.highest_read = 0;
+            key.highest_written = 0;
+        }
     }
 }
 

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use rustc_hash::{FxHashMap, FxHashSet};
+
 use edgelag_base::{Duration, Failure, FlowIx, KeyId, LocationIx, NamespaceIx, Time, Version};
 use edgelag_model::case::FlowFailure;
 use edgelag_model::workload::OpKind;
@@ -400,9 +402,14 @@ impl History {
         mut indices: Vec<usize>,
         violations: &mut [ViolatedGuarantees],
     ) {
-        let mut operations = Vec::with_capacity(indices.len());
+        // At production rates, most reads are of keys that don't change, and tell nothing.
+        let changing = self.changing_keys(&indices);
+        let mut operations = Vec::new();
         indices.retain(|&index| {
-            let operation = self.records[index].session_op();
+            let record = &self.records[index];
+            let operation = record
+                .session_op()
+                .filter(|_| changing.contains(&record.key));
             operations.extend(operation);
             operation.is_some()
         });
@@ -423,6 +430,18 @@ impl History {
                 }
             }
         }
+    }
+
+    /// Returns the keys that the records at `indices` write, or see in more than one version.
+    fn changing_keys(&self, indices: &[usize]) -> FxHashSet<KeyId> {
+        let mut first_ranks = FxHashMap::default();
+        let operations = indices
+            .iter()
+            .filter_map(|&index| self.records[index].session_op());
+        operations
+            .filter(|op| op.is_write || *first_ranks.entry(op.key).or_insert(op.rank) != op.rank)
+            .map(|op| op.key)
+            .collect()
     }
 
     /// Re-ranks `operations` by write order. `indices` holds each operation's record index.

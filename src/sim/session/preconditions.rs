@@ -29,43 +29,28 @@ use crate::session::history::{History, OpStatus, Record};
 use crate::trial::Trial;
 
 /// When each session first completed a read or write that session guarantees depend on.
-#[derive(Default)]
-pub(super) struct Preconditions {
-    writes_by_key: FirstResponses<(Session, KeyId)>,
-    reads_by_key: FirstResponses<(Session, KeyId)>,
-    reads: FirstResponses<Session>,
+///
+/// A table takes an entry for almost every operation, so each is built only when it's needed.
+pub(super) struct Preconditions<'a> {
+    history: &'a History,
+    writes_by_key: Option<FirstResponses<(Session, KeyId)>>,
+    reads_by_key: Option<FirstResponses<(Session, KeyId)>>,
+    reads: Option<FirstResponses<Session>>,
 }
 
-impl Preconditions {
-    pub(super) fn from_history(history: &History) -> Preconditions {
-        let mut preconditions = Preconditions::default();
-        for (index, record) in history.records.iter().enumerate() {
-            if record.status() != OpStatus::Done || record.version().number() == 0 {
-                continue;
-            }
-
-            let session = Session::from_record(record);
-            let response = Moment {
-                time: record.ended_at(),
-                index,
-            };
-            if record.is_write() {
-                preconditions
-                    .writes_by_key
-                    .add((session, record.key), response);
-            } else {
-                preconditions
-                    .reads_by_key
-                    .add((session, record.key), response);
-                preconditions.reads.add(session, response);
-            }
+impl Preconditions<'_> {
+    pub(super) fn from_history(history: &History) -> Preconditions<'_> {
+        Preconditions {
+            history,
+            writes_by_key: None,
+            reads_by_key: None,
+            reads: None,
         }
-        preconditions
     }
 
     /// Returns `true` if `record`, at `index` in the history, could have violated `guarantee`.
     pub(super) fn are_met(
-        &self,
+        &mut self,
         trial: &Trial,
         guarantee: Guarantee,
         record: &Record,
@@ -75,18 +60,34 @@ impl Preconditions {
             return false;
         };
 
-        let session = Session::from_record(record);
-        let session_key = (session, record.key);
+        if precondition.predates_trial(trial, record) {
+            return true;
+        }
+
+        let session_key = |record: &Record| (Session::from_record(record), record.key);
+        let is_read = |record: &Record| !record.is_write();
         let start = Moment {
             time: record.started_at,
             index,
         };
-        let is_in_history = match precondition {
-            Precondition::KeyWritten => self.writes_by_key.precedes(&session_key, start),
-            Precondition::KeyRead => self.reads_by_key.precedes(&session_key, start),
-            Precondition::AnyRead => self.reads.precedes(&session, start),
-        };
-        is_in_history || precondition.predates_trial(trial, record)
+        match precondition {
+            Precondition::KeyWritten => self
+                .writes_by_key
+                .get_or_insert_with(|| {
+                    FirstResponses::new(self.history, Record::is_write, session_key)
+                })
+                .precedes(&session_key(record), start),
+            Precondition::KeyRead => self
+                .reads_by_key
+                .get_or_insert_with(|| FirstResponses::new(self.history, is_read, session_key))
+                .precedes(&session_key(record), start),
+            Precondition::AnyRead => self
+                .reads
+                .get_or_insert_with(|| {
+                    FirstResponses::new(self.history, is_read, Session::from_record)
+                })
+                .precedes(&Session::from_record(record), start),
+        }
     }
 }
 
@@ -178,16 +179,26 @@ struct Moment {
 /// The earliest response in each group of operations.
 struct FirstResponses<Group>(FxHashMap<Group, Moment>);
 
-impl<Group> Default for FirstResponses<Group> {
-    fn default() -> Self {
-        FirstResponses(FxHashMap::default())
-    }
-}
-
 impl<Group: Eq + Hash> FirstResponses<Group> {
-    fn add(&mut self, group: Group, response: Moment) {
-        let first = self.0.entry(group).or_insert(response);
-        *first = response.min(*first);
+    /// Groups the successful operations that `counts` selects, apart from reads of the initial value.
+    fn new(
+        history: &History,
+        counts: impl Fn(&Record) -> bool,
+        group_for: impl Fn(&Record) -> Group,
+    ) -> Self {
+        let mut responses = FxHashMap::default();
+        for (index, record) in history.records.iter().enumerate() {
+            if counts(record) && record.status() == OpStatus::Done && record.version().number() > 0
+            {
+                let response = Moment {
+                    time: record.ended_at(),
+                    index,
+                };
+                let first = responses.entry(group_for(record)).or_insert(response);
+                *first = response.min(*first);
+            }
+        }
+        FirstResponses(responses)
     }
 
     /// Returns `true` if any operation in `group` completed before `start`.

@@ -29,7 +29,7 @@ pub(crate) fn count_session_violations(
             check_by_inclusion(history, &indices, &mut groups[namespace], &mut violations);
         }
     }
-    let preconditions = Preconditions::from_history(history);
+    let mut preconditions = Preconditions::from_history(history);
 
     let weight_for =
         |record: &Record| trial.weight(record.namespace, record.key, record.started_at);
