@@ -298,6 +298,13 @@ fn start_that_deletes_will_undo_passes_nothing_that_depends_on_it() {
         );
     }
 
+    // More trials wouldn't help, even where only the storage depends on it.
+    let results = run(
+        &text.replace("cache.edge", "# cache.edge"),
+        "--set require=[] --require cost>$15",
+    );
+    assert_eq!(results["thresholds"][0]["reason"], "untested");
+
     // With a duration, the scenario asks about its beginning.
     assert_eq!(statuses("--set duration=60s"), ["pass"; 4]);
 }

@@ -16,8 +16,7 @@ use serde::Serialize;
 use edgelag_model::case::{Operator, Threshold};
 
 use super::metrics::{CaseMetrics, MetricPart, MetricValue, MissingReason, UntestedReason};
-use super::untested::{namespace_index, untested_reason};
-use crate::summary::depends_on_unsettled_keys;
+use super::untested::{hinges_on_existing_keys, untested_reason};
 
 edgelag_base::named! {
     /// The verdict on a threshold, ordered from best to worst.
@@ -109,11 +108,7 @@ impl Check {
 
         if let Ok(measurement) = &value
             && decide(threshold, measurement) == Err(InconclusiveReason::TooFewSamples)
-            && depends_on_unsettled_keys(
-                metrics.case(),
-                namespace_index(measurement, metrics),
-                threshold.selector.metric.name,
-            )
+            && hinges_on_existing_keys(threshold, measurement, metrics)
         {
             value = Err(MissingReason::Untested(UntestedReason::ExistingKeys));
         }

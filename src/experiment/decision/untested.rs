@@ -1,15 +1,17 @@
 //! Detects vacuous passes: thresholds that hold only because the run never exercised them.
 
-use edgelag_base::NamespaceIx;
+use edgelag_base::{Duration, NamespaceIx};
 use edgelag_model::case::{
-    Incident, IncidentTiming, MetricKey, MetricName, Namespace, Phase, Stage, Stat, Threshold,
-    TimeCoverage, TimeFilter, Unit,
+    Incident, IncidentTiming, MetricKey, MetricName, MetricSelector, Namespace, OpLabel, Phase,
+    Stage, Stat, Threshold, TimeCoverage, TimeFilter, Unit,
 };
+use edgelag_model::price::CostItem;
 use edgelag_model::workload::OpKind;
+use edgelag_plan::existence_settling_time;
 
 use super::metrics::{CaseMetrics, MetricValue, UntestedReason};
 use crate::scope::Scope;
-use crate::summary::Storm;
+use crate::summary::{Storm, depends_on_unsettled_keys};
 
 /// Returns the reason the run didn't exercise `threshold` in `value`'s namespace, or `None` if the
 /// threshold was exercised or the value is guaranteed.
@@ -82,6 +84,31 @@ pub(super) fn untested_reason(
         selection.period == TimeFilter::Worst && metric.coverage() != TimeCoverage::Case;
     (covers_incidents && case.incidents().iter().any(is_untested))
         .then_some(UntestedReason::Incident)
+}
+
+/// Returns true if no number of trials can decide `threshold`, because other keys exist in the long run.
+pub(super) fn hinges_on_existing_keys(
+    threshold: &Threshold,
+    value: &MetricValue,
+    metrics: &CaseMetrics,
+) -> bool {
+    let (case, selector) = (metrics.case(), &threshold.selector);
+    if depends_on_unsettled_keys(case, namespace_index(value, metrics), selector.metric.name) {
+        return true;
+    }
+
+    // Storage is measured as a trial starts, however long it then runs.
+    let mut namespaces = case.namespace_indices();
+    let storage = MetricSelector {
+        metric: selector.metric.with_op(OpLabel::Cost(CostItem::Storage)),
+        ..selector.clone()
+    };
+    selector.metric.name == MetricName::Cost
+        && namespaces.any(|index| existence_settling_time(case, index) > Duration::ZERO)
+        && metrics.get(storage).is_ok_and(|storage| {
+            let (low, high) = storage.range();
+            (low..=high).contains(&(storage.value() + threshold.limit - value.value()))
+        })
 }
 
 fn namespace_for<'a>(value: &MetricValue, metrics: &CaseMetrics<'a>) -> Option<&'a Namespace> {
