@@ -2,6 +2,7 @@
 
 use edgelag_experiment::{Comparison, ExperimentResults};
 use edgelag_model::case::{Case, SweepAxis};
+use edgelag_scenario::AnyOf;
 
 /// An output file, as `(name, contents)`.
 pub type ResultFile = (String, Vec<u8>);
@@ -21,6 +22,8 @@ pub struct Report<'a> {
     pub(crate) cases: &'a [Case],
     /// The sweep axes. Empty if the scenario has no sweep.
     pub(crate) axes: &'a [SweepAxis],
+    /// The groups of cases that differ only in which location fails, or when.
+    pub(crate) any_of: &'a [AnyOf],
 }
 
 impl std::ops::Deref for Report<'_> {

@@ -29,6 +29,20 @@ fn dir() -> TestDir {
 }
 
 #[test]
+fn tables_have_a_column_for_the_failed_location() {
+    let dir = dir();
+    dir.edgelag("run s.toml -o out --set duration=5s --require utilization<99%")
+        .run()
+        .exits(0);
+
+    for name in ["out/summary.csv", "out/thresholds.csv"] {
+        for row in dir.table(name) {
+            assert_eq!(row["case"], format!("lost={}", row["any_of"]));
+        }
+    }
+}
+
+#[test]
 #[ignore = "slow"]
 fn threshold_must_hold_for_each_location() {
     for (options, code) in [

@@ -71,10 +71,10 @@ fn sweep_has_column_per_axis() {
 
     let table = dir.text("sweep/summary.csv");
     let header = table.lines().next().unwrap();
-    let axes = ",phase,namespace.kv.replication.quorum.w,client.users.arrivals.poisson";
+    let axes = ",phase,any_of,namespace.kv.replication.quorum.w,client.users.arrivals.poisson";
     assert!(header.ends_with(axes), "{header}");
 
     let start = "s,w=2 poisson=10/s,kv,*,read,stale_rate,rate,";
     let row = table.lines().find(|row| row.starts_with(start)).unwrap();
-    assert!(row.ends_with(",*,2,10"), "{row}");
+    assert!(row.ends_with(",*,,2,10"), "{row}");
 }

@@ -154,7 +154,11 @@ impl TableRow<'_> {
             kind.to_owned(),
             csv_text(sentence),
             self.status.map_or("", Status::name).to_owned(),
-            csv_text(self.options),
+            // The usual apostrophe would open a quote in the shell that these are pasted into.
+            match self.options {
+                "" => String::new(),
+                options => format!(" {options}"),
+            },
         ]
     }
 }

@@ -76,6 +76,7 @@ impl<'a> Bundle<'a> {
             comparison: self.comparison,
             cases: &self.scenario.cases,
             axes: &self.scenario.axes,
+            any_of: &self.scenario.any_of,
         }
     }
 

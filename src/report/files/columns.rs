@@ -69,7 +69,10 @@ const STAT: Columns = &column(
     "stat",
     "Statistic: `rate`, `mean`, `p50`, `p99`, `max`, …; or a failure cause",
 );
-const VALUE: Columns = &column("value", "Estimate over all trials");
+const VALUE: Columns = &column(
+    "value",
+    "Estimate over all trials; `1e999` (infinity) if it's unbounded",
+);
 const TRIAL: Columns = &column("trial", "Trial number, starting at 0");
 const TRIAL_VALUE: Columns = &column("value", "Value in this trial");
 const UNIT: Columns = &column(
@@ -82,13 +85,18 @@ const CI_LO: Columns = &column(
 );
 const CI_HI: Columns = &column(
     "ci_hi",
-    "Upper bound of the 95% confidence interval; empty if there is none",
+    "Upper bound of the 95% confidence interval; `1e999` (infinity) if it's unbounded, and empty \
+     if there is no interval",
 );
 const TRIALS: Columns = &column("trials", "Number of trials behind the estimate");
 const N: Columns = &column(
     "n",
     "Number of operations, writes or other items behind the estimate; in a sampled run, those that \
      the sample represents",
+);
+const ANY_OF: Columns = &column(
+    "any_of",
+    "Location that a fault's `any_of` chose in this case; empty without one",
 );
 const FAULT_KIND: Columns = &column("kind", "Fault kind, such as `site-down`");
 const SCOPE: Columns = &[SCENARIO[0], CASE[0], NAMESPACE[0]];
@@ -107,6 +115,7 @@ pub static TABLES: &[TableFile] = &[
             METRIC_WITH_VALUE,
             SAMPLE,
             PHASE,
+            ANY_OF,
             AXES,
         ],
     },
@@ -257,6 +266,7 @@ pub static TABLES: &[TableFile] = &[
                  `not_allowed` if the case exceeds a system limit",
             ),
             TRIALS,
+            ANY_OF,
         ],
     },
     TableFile {
@@ -309,7 +319,10 @@ pub static TABLES: &[TableFile] = &[
                 "outcome",
                 "Whether the fix passes the thresholds, as in `thresholds.csv`; empty if none",
             ),
-            &column("settings", "The fix, as command-line options"),
+            &column(
+                "settings",
+                "The fix, as command-line options. A leading space keeps spreadsheets from reading a formula",
+            ),
         ],
     },
     TableFile {

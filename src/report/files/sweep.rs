@@ -1,4 +1,4 @@
-//! The sweep columns in `summary.csv`, which hold each case's parameter values.
+//! The columns that tell cases apart: their sweep values, and the location that `any_of` chose.
 
 use indexmap::IndexMap;
 
@@ -15,6 +15,19 @@ pub(super) fn cells_by_case<'r>(report: &Report<'r>) -> IndexMap<&'r str, CsvRow
         .iter()
         .enumerate()
         .map(|(index, case)| (case.label.as_str(), cells(report.axes, index)))
+        .collect()
+}
+
+/// Maps the label of each case that has an `any_of` location to that location.
+pub(super) fn any_of_by_case<'r>(report: &Report<'r>) -> IndexMap<&'r str, &'r str> {
+    let groups = report.any_of.iter();
+    groups
+        .flat_map(|group| {
+            report.cases[group.cases.clone()]
+                .iter()
+                .zip(&group.locations)
+        })
+        .map(|(case, location)| (case.label.as_str(), location.as_str()))
         .collect()
 }
 

@@ -36,12 +36,14 @@ pub(crate) fn tables(report: &Report) -> Vec<ResultFile> {
 
 fn summary(report: &Report) -> CsvTable {
     let sweep_cells = sweep::cells_by_case(report);
+    let any_of = sweep::any_of_by_case(report);
 
     let mut table = CsvTable::with_axes("summary.csv", report.axes);
     for row in report.summary.reported_rows() {
         let line = key_columns(report, row)
             .estimate_with_unit(&row.estimate, row.unit(), csv_number)
-            .name(&row.scope().phase_or_star());
+            .name(&row.scope().phase_or_star())
+            .name(any_of.get(&*row.case).unwrap_or(&""));
         table.push_row(line.into_iter().chain(sweep_cells[&*row.case].clone()));
     }
     table

@@ -5,6 +5,7 @@ use edgelag_model::case::{MetricSelector, Objective};
 
 use super::csv_table::CsvTable;
 use super::line::CsvRow;
+use super::sweep::any_of_by_case;
 use crate::contents::Report;
 use crate::text::format::csv_number;
 
@@ -21,15 +22,17 @@ struct ThresholdRow<'r> {
 
 pub(super) fn table(report: &Report) -> CsvTable {
     let mut table = CsvTable::new("thresholds.csv");
+    let any_of = any_of_by_case(report);
     for assessment in &report.assessments {
-        for check in &assessment.checks {
-            table.push_row(
-                ThresholdRow::for_check(assessment, check).to_csv_row(report, assessment),
-            );
-        }
-        if let Some(objective) = &assessment.objective_definition {
-            let row = ThresholdRow::for_objective(assessment, objective);
-            table.push_row(row.to_csv_row(report, assessment));
+        let checks = assessment.checks.iter();
+        let objective = assessment.objective_definition.iter();
+        let rows = checks
+            .map(|check| ThresholdRow::for_check(assessment, check))
+            .chain(objective.map(|objective| ThresholdRow::for_objective(assessment, objective)));
+
+        let location = any_of.get(assessment.case.as_str()).unwrap_or(&"");
+        for row in rows {
+            table.push_row(row.to_csv_row(report, assessment).name(location));
         }
     }
     table

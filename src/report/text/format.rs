@@ -3,8 +3,8 @@
 /// A function that formats a value, including its unit, if any.
 pub(crate) type NumberFormat = fn(f64) -> String;
 
-/// Formats a CSV number with nine significant digits. The output never has an exponent and uses `.`
-/// as the decimal point in every locale.
+/// Formats a CSV number with nine significant digits. A finite number never has an exponent, and
+/// uses `.` as the decimal point in every locale.
 pub(crate) fn csv_number(value: f64) -> String {
     csv_rounded(value, 9)
 }
@@ -34,6 +34,11 @@ pub fn csv_text(name: &str) -> String {
 /// This keeps a ratio such as 0.9999999 from reading as 100%.
 fn csv_rounded(value: f64, digits: usize) -> String {
     const DIGITS_NEAR_ONE: usize = 12;
+
+    // Parsers round this up to infinity. DuckDB takes `inf` for a date, and then the column for text.
+    if value.is_infinite() {
+        return format!("{}e999", value.signum());
+    }
 
     // Fast path: small integer counts are common and need no rounding.
     if value.abs() < 1e6 && value.fract() == 0.0 {
@@ -73,6 +78,14 @@ mod tests {
         assert_eq!(csv_number(1.0), "1");
         assert_eq!(csv_number_short(123_456.789), "123457");
         assert_eq!(csv_number_short(1.0 / 3.0), "0.333333");
+    }
+
+    #[test]
+    fn infinity_is_written_as_a_number() {
+        for (value, text) in [(f64::INFINITY, "1e999"), (f64::NEG_INFINITY, "-1e999")] {
+            assert_eq!(csv_number(value), text);
+            assert_eq!(text.parse(), Ok(value));
+        }
     }
 
     /// Rounding must not hide a failure rate of one in ten million.

@@ -21,6 +21,8 @@ pub struct AnyOf {
     pub label: String,
     /// The group's index range in `Scenario::cases`.
     pub cases: Range<usize>,
+    /// The location that fails in each case. Empty if the cases differ only in their start times.
+    pub locations: Vec<String>,
 }
 
 /// One case of an [`AnyOf`] group.
@@ -31,13 +33,13 @@ pub(super) struct Alternative {
     pub(super) patch: Patch,
 }
 
-/// Expands `any_of` into one `Alternative` per location, or none if no fault uses it. Fails if the
+/// Expands `any_of` into each location's name and `Alternative`, or none if no fault uses it. Fails if the
 /// new cases plus `earlier_cases` exceed the case limit.
 pub(super) fn location_losses(
     document: &Document,
     earlier_cases: usize,
     common: &mut CommonInputs,
-) -> Result<Vec<Alternative>, Diagnostics> {
+) -> Result<Vec<(String, Alternative)>, Diagnostics> {
     if document.get("fault").is_none() {
         return Ok(Vec::new());
     }
@@ -85,10 +87,11 @@ pub(super) fn location_losses(
     let mut losses = Vec::new();
     for name in names {
         let edits = vec![edit("any_of", "off")?, edit("at", &name)?];
-        losses.push(Alternative {
+        let loss = Alternative {
             label: format!("{fault}={name}"),
             patch: Patch { edits },
-        });
+        };
+        losses.push((name, loss));
     }
     Ok(losses)
 }

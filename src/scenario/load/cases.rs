@@ -315,12 +315,14 @@ impl ScenarioBuilder {
         let first = self.cases.len();
         let losses = location_losses(&document, self.counted_cases(), common)
             .map_err(|errors| origin.load_error(errors, &document))?;
+        let mut locations = Vec::new();
         if losses.is_empty() {
             self.add_start_times(origin, document, common)?;
         } else {
-            for loss in &losses {
+            for (location, loss) in &losses {
                 let (origin, document) = origin.with_alternative(loss, &document)?;
                 self.add_start_times(&origin, document, common)?;
+                locations.resize(self.cases.len() - first, location.clone());
             }
         }
 
@@ -328,6 +330,7 @@ impl ScenarioBuilder {
             self.any_of.push(AnyOf {
                 label: origin.point.label.clone(),
                 cases: first..self.cases.len(),
+                locations,
             });
         }
         Ok(())

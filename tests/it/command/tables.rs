@@ -19,7 +19,7 @@ fn csvs_identify_phase_and_failed_op_kind() {
     let phases: Vec<&str> = summary
         .lines()
         .filter(|line| line.contains(",kv,*,read,error_rate,rate,"))
-        .map(|line| line.rsplit(',').next().unwrap())
+        .map(|line| line.rsplit(',').nth(1).unwrap())
         .collect();
     assert_eq!(
         phases,

@@ -346,7 +346,7 @@ fn summary_csv(text: &str, unbounded_rows: usize) -> String {
 
     let summary = dir.text("out/summary.csv");
     assert!(!summary.contains("NaN"), "{summary}");
-    for pattern in ["inf", ",staleness,max,0,s,0,inf,"] {
+    for pattern in ["1e999", ",staleness,max,0,s,0,1e999,"] {
         assert_eq!(
             summary.matches(pattern).count(),
             unbounded_rows,

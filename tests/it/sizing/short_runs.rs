@@ -125,7 +125,7 @@ fn percentile_with_few_samples_reports_lower_bound() {
     let dir = TestDir::empty().file("s.toml", scenario);
     let output = dir.edgelag(&format!("run s.toml -o out {options}")).run();
     assert!(output.stdout().contains("95% CI ≥"), "{}", output.stdout());
-    assert_eq!(dir.table("out/thresholds.csv")[0]["ci_hi"], "inf");
+    assert_eq!(dir.table("out/thresholds.csv")[0]["ci_hi"], "1e999");
 }
 
 /// Throughput must stay within 500 reads/s, whether a server pool or a quota sets that limit.

@@ -569,6 +569,13 @@ fn escapes_malicious_names() {
         .json();
     let setting = json["fixes"][0]["settings"][0].as_str().unwrap();
     dir.edgelag("check small.toml").set(setting).run().exits(0);
+
+    // The table's options can be pasted into a shell, and are no formula to a spreadsheet.
+    let rows = dir.table("out/why.csv");
+    assert!(
+        rows.iter()
+            .any(|row| row["settings"].starts_with(" --set "))
+    );
 }
 
 /// `--count` sets how many reads `why` explains. It defaults to 1 and must be positive.

@@ -657,8 +657,8 @@ metrics! {
         .labeled("recovery time")
         .means(
             "Time from the end of an incident until replicas have caught up, and errors, stale reads, \
-             backlog, and origin load are back at their baseline; `inf` if the trial ends first, \
-             with a lower limit of `inf` if the system does not recover"
+             backlog, and origin load are back at their baseline; infinite if the trial ends first, \
+             and so is the lower limit if the system does not recover"
         )
         .requires(Incidents)
         .tested_by(AnyTraffic)
