@@ -29,14 +29,14 @@ pub(super) fn report(args: &ReportArgs) -> Result<ExitCode, CliError> {
     }
 }
 
-/// Rebuilds a results directory's HTML report from `run.json`.
+/// Rebuilds a results directory's HTML report from `run.json`, and with `--png`, draws its charts.
 fn rebuild_page(path: &Path, args: &OutputArgs) -> Result<(), CliError> {
     // Validate the manifest before locking the directory. We reread it under the lock, since
     // another run could replace it in the meantime.
     read_manifest(&open(path)?)?;
     if args.needs_trials() {
         return Err(CliError::user(format!(
-            "{} has no saved trials, so only its HTML report can be rebuilt",
+            "{} has no saved trials, so only its HTML report and PNG charts can be rebuilt",
             display_path(path)
         ))
         .with_help("pass these options to `edgelag run`"));
@@ -44,8 +44,14 @@ fn rebuild_page(path: &Path, args: &OutputArgs) -> Result<(), CliError> {
 
     let foreign_files = ForeignFiles::from_force(args.force);
     let mut dir = ResultsDir::open(path, foreign_files, |name| name == PAGE)?;
-    let manifest = read_manifest(dir.directory())?;
-    let files = [render_page(dir.directory(), &manifest.bytes)?];
+    let mut manifest = read_manifest(dir.directory())?;
+
+    let mut files = Vec::new();
+    if args.png {
+        files = parse_page(dir.directory(), &manifest.bytes)?.png_files();
+        list_files(&mut manifest, &files);
+    }
+    files.push(render_page(dir.directory(), &manifest.bytes)?);
     dir.put(&files, |_| false, &with_checksums(manifest, &files))?;
 
     if args.quiet {
@@ -65,10 +71,24 @@ fn open(path: &Path) -> Result<Directory, CliError> {
 
 /// Renders the HTML report from `manifest`. `directory` is only used in error messages.
 pub(super) fn render_page(directory: &Directory, manifest: &[u8]) -> Result<ResultFile, CliError> {
-    let content = PageContent::parse(manifest).map_err(|error| {
-        CliError::user(format!("in {}: {error}", display_path(directory.path())))
-    })?;
-    Ok((PAGE.to_owned(), content.to_html()))
+    Ok((PAGE.to_owned(), parse_page(directory, manifest)?.to_html()))
+}
+
+fn parse_page(directory: &Directory, manifest: &[u8]) -> Result<PageContent, CliError> {
+    PageContent::parse(manifest)
+        .map_err(|error| CliError::user(format!("in {}: {error}", display_path(directory.path()))))
+}
+
+/// Adds the names of `files` to those that `manifest` lists.
+fn list_files(manifest: &mut ManifestFile, files: &[ResultFile]) {
+    if let Some(names) = manifest.json["files"].as_array_mut() {
+        for (name, _) in files {
+            if !names.iter().any(|listed| listed == name) {
+                names.push(name.as_str().into());
+            }
+        }
+    }
+    manifest.bytes = manifest_json(&manifest.json);
 }
 
 fn read_manifest(directory: &Directory) -> Result<ManifestFile, CliError> {

@@ -358,6 +358,12 @@ fn png_charts_are_valid_and_need_no_system_fonts() {
         let dark = title.iter().filter(|&&channel| channel < 128).count();
         assert!((1000..title.len() / 4).contains(&dark), "{chart}: {dark}");
     }
+
+    // A finished run gets the same pictures afterward.
+    dir.edgelag("run small.toml -o later").run().exits(0);
+    dir.edgelag("report later --png").run().exits(0);
+    assert_eq!(dir.file_names("later"), names);
+    assert_eq!(dir.bytes("later/latency.png"), dir.bytes("out/latency.png"));
 }
 
 #[track_caller]

@@ -58,7 +58,7 @@ pub enum CoreCommand {
     /// Merge shards or saved trials, or rebuild the HTML report
     ///
     /// Produces the same output as `run` from the trials of a sharded or interrupted run. For a
-    /// finished run, rebuilds report.html from run.json.
+    /// finished run, rebuilds report.html from run.json, and with --png, draws its charts.
     #[command(after_help = run::REPORT_HELP)]
     Report(ReportArgs),
     /// Export a trial's operations

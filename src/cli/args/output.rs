@@ -50,7 +50,7 @@ impl OutputArgs {
     /// Returns `true` if the requested output can only be built from saved trials, not from a
     /// finished run's result files.
     pub(crate) fn needs_trials(&self) -> bool {
-        let needs_new_files = self.out.is_some() || self.png || self.each_trial;
+        let needs_new_files = self.out.is_some() || self.each_trial;
         needs_new_files || self.verbose || self.format != ResultFormat::Human
     }
 

@@ -17,8 +17,9 @@ use serde::Deserialize;
 use thiserror::Error;
 
 use crate::charts::{self, Chart, Plot};
+use crate::contents::ResultFile;
 use crate::part::ReportPart;
-use crate::summary::visuals::{LeadVisual, Visuals};
+use crate::summary::visuals::{CHART_NAMES, LeadVisual, Visuals};
 use crate::summary::{RunSummary, SetupLine, SummaryTable, with_nbsp};
 use crate::text::grid::shorten;
 use details::VariantText;
@@ -104,6 +105,20 @@ impl PageContent {
             }
         };
         document.into_string().into_bytes()
+    }
+
+    /// Draws the run's charts as PNG files. Empty if the `png` feature is disabled.
+    pub fn png_files(&self) -> Vec<ResultFile> {
+        // Only known names become file names, since `run.json` is untrusted.
+        let charts = CHART_NAMES.into_iter().filter_map(|name| {
+            let chart = self
+                .illustrations
+                .charts
+                .iter()
+                .find(|chart| chart.name == name)?;
+            Some((format!("{name}.png"), chart.to_png()?))
+        });
+        charts.collect()
     }
 
     fn name(&self) -> String {
