@@ -151,7 +151,14 @@ fn timeline_points(
     let mut points = Vec::new();
     for start in starts.take_while(|&start| start < trials.case.plan.duration) {
         let bins: Vec<usize> = grid.bins_in(start..start + width).collect();
-        let utilization = max_estimate(bins.iter().map(|&bin| levels[bin]));
+        let utilization = max_estimate(bins.iter().map(|&bin| levels[bin])).map(|level| {
+            // A slice that starts in the warm-up or before an incident has only a part at that level.
+            let is_at_level =
+                |&bin: &usize| levels[bin].is_some_and(|own| own.value == level.value);
+            let bins: Vec<usize> = bins.iter().copied().filter(is_at_level).collect();
+            let slice = LoadSeries::new(trials, grid, station, &bins);
+            slice.if_different(level.value).unwrap_or(level)
+        });
         let queue_length = ratio_with_interval(&queue_lengths(trials, grid, station, &bins));
 
         for (metric, estimate) in [
@@ -169,8 +176,8 @@ fn timeline_points(
     points
 }
 
-/// Takes the per-bin maximum across the phases' utilization profiles, so that the chart's peak
-/// matches the summary table.
+/// Takes the per-bin maximum across the phases' utilization profiles, so that a steady load is
+/// drawn at the level in the summary table.
 fn utilization_by_bin(
     trials: &CaseTrials,
     layout: &RowLayout,

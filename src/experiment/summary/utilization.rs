@@ -222,6 +222,18 @@ impl<'a> LoadSeries<'a> {
         levels
     }
 
+    /// Returns the utilization of the whole series, unless it is within noise of `level`.
+    pub(super) fn if_different(&self, level: f64) -> Option<IntervalEstimate> {
+        let all = self.all();
+        let load = self.load(&all);
+        let own = self.estimate(&all)?.estimate;
+
+        // The noise to rule out is that of the higher of the two.
+        let work = own.value.max(level) * load.length;
+        let error = (work * self.dispersion * load.weighted_length / load.length).sqrt();
+        ((own.value - level).abs() * load.length > STANDARD_ERRORS * error).then_some(own)
+    }
+
     fn saturated(&self) -> Option<TrialEstimate> {
         estimate_ratio(&vec![(1.0, 1); self.trial_counters.len()])
     }

@@ -58,6 +58,11 @@ impl From<Dist<Duration>> for Ttl {
 }
 
 impl Ttl {
+    /// Returns the per-entry TTL distribution, or `None` for a fixed TTL.
+    pub fn distribution(&self) -> Option<&Dist<Duration>> {
+        self.distribution.as_ref()
+    }
+
     fn never() -> Ttl {
         Ttl::from(Dist::constant(Duration::MAX))
     }

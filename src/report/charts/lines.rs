@@ -25,7 +25,9 @@ pub(crate) const LAST_QUANTILE: f64 = 0.999;
 
 const MAX_LINES: usize = 200;
 const MAX_SAMPLES: usize = 1_000;
-const MAX_INCIDENTS: usize = 200;
+const MAX_BANDS: usize = 200;
+/// The most rows of band names above a panel.
+const MAX_NAME_ROWS: usize = 3;
 
 /// The latency axis floor, in seconds. Summaries show anything lower as `<0.1 ms`.
 const MIN_LATENCY: f64 = 1e-4;
@@ -72,9 +74,18 @@ pub(crate) struct LegendEntry {
 pub(crate) struct Facet {
     /// The panel title, shown only if the chart has multiple facets.
     pub(crate) name: String,
-    /// The `(start, end)` times of faults and peaks, drawn as shaded regions.
-    pub(crate) incidents: Vec<(f64, f64)>,
+    pub(crate) bands: Vec<Band>,
     pub(crate) lines: Vec<Line>,
+}
+
+/// A shaded period, such as a fault or a peak.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+pub(crate) struct Band {
+    pub(crate) name: String,
+    /// The start, in seconds.
+    pub(crate) from: f64,
+    /// The end, in seconds.
+    pub(crate) to: f64,
 }
 
 /// An unbroken polyline. A series with gaps is split into several of these.
@@ -143,11 +154,21 @@ impl Lines {
     }
 
     fn facet_height(&self) -> i32 {
-        if self.has_multiple_facets() {
+        let panel = if self.has_multiple_facets() {
             175 * PX
         } else {
             260 * PX
-        }
+        };
+        panel + rows(self.name_rows(), LINE_HEIGHT)
+    }
+
+    /// Returns the rows to reserve for band names. Each name may need its own.
+    fn name_rows(&self) -> usize {
+        let counts = self
+            .facets()
+            .iter()
+            .map(|facet| facet.first_bands().count());
+        counts.max().unwrap_or(0).min(MAX_NAME_ROWS)
     }
 
     fn color(&self, series: usize) -> RGBColor {
@@ -216,22 +237,31 @@ impl Lines {
             canvas.write((0, top), HPos::Left, &name)?;
             top += LINE_HEIGHT + 6 * PX;
         }
+        top += rows(self.name_rows(), LINE_HEIGHT);
         let mut frame = canvas.frame_for(top..self.facet_height() - TICK_ROW, x, y);
         if self.x == Domain::Quantile {
             frame.right = canvas.width - MIN_LABEL_WIDTH - LEADER_WIDTH;
         }
         let mut panel = canvas.panel(frame, x, y)?;
 
-        for &(from, to) in at_most(MAX_INCIDENTS, &facet.incidents) {
-            let [left, right] = [from, to].map(|time| canvas.locate(&panel, (time, 0.0)).0);
+        let region = |canvas: &Canvas<B>, band: &Band| {
+            let [left, right] =
+                [band.from, band.to].map(|time| canvas.locate(&panel, (time, 0.0)).0);
             // Enforce a minimum width so that brief incidents stay visible.
-            let region = Rect {
+            Rect {
                 left,
                 right: right.max(left + 2 * PX),
                 ..frame
-            };
-            canvas.fill(region, Tone::Neutral.color().mix(0.15))?;
+            }
+        };
+        for band in at_most(MAX_BANDS, &facet.bands) {
+            canvas.fill(region(canvas, band), Tone::Neutral.color().mix(0.15))?;
         }
+        let names = facet
+            .first_bands()
+            .map(|band| (band.name.as_str(), region(canvas, band)));
+        let names = names.collect_vec();
+        let name_boxes = self.name_bands(canvas, &names)?;
 
         if let Some(limit) = &self.limit {
             canvas.horizontal_limit(&mut panel, limit)?;
@@ -277,9 +307,53 @@ impl Lines {
         match self.x {
             Domain::Quantile => self.label_ends(canvas, frame, &paths),
             Domain::SecondsSinceWrite | Domain::SecondsOfTrial => {
-                self.label_paths(canvas, frame, &paths)
+                self.label_paths(canvas, frame, &paths, name_boxes)
             }
         }
+    }
+
+    /// Writes each band's name above its left edge, in the lowest row with room, and joins the two.
+    /// Returns the space that the names take.
+    fn name_bands<B: DrawingBackend>(
+        &self,
+        canvas: &mut Canvas<B>,
+        bands: &[(&str, Rect)],
+    ) -> DrawResult<B, Vec<Rect>> {
+        const GAP: i32 = 4 * PX;
+
+        // Going from right to left keeps a name's stem clear of the names in the rows below it.
+        let mut boxes = Vec::new();
+        let mut free_until = vec![canvas.width; self.name_rows()];
+        for &(name, region) in bands.iter().sorted_by_key(|(_, region)| -region.left) {
+            let label = Font::regular(MUTED).fit(name, canvas.width / 2);
+            let left = (region.left + GAP).min(canvas.width - label.width());
+            let Some(row) = free_until
+                .iter()
+                .position(|&end| left + label.width() <= end)
+            else {
+                continue;
+            };
+            for end in &mut free_until[..=row] {
+                *end = left - 2 * GAP;
+            }
+
+            let top = region.top - rows(row + 1, LINE_HEIGHT);
+            let stem_top = if left > region.left {
+                top
+            } else {
+                top + LINE_HEIGHT
+            };
+            let stem = [(region.left, stem_top), (region.left, region.top)];
+            canvas
+                .area
+                .draw(&PathElement::new(stem, stroke(MUTED.mix(0.5), 1.0)))?;
+            canvas.write((left, top + LINE_HEIGHT / 2), HPos::Left, &label)?;
+            boxes.push(Rect::between(
+                (left, top),
+                (left + label.width(), top + LINE_HEIGHT),
+            ));
+        }
+        Ok(boxes)
     }
 
     /// Stacks the series labels to the right of the panel, each as close to its line's endpoint as
@@ -349,6 +423,7 @@ impl Lines {
         canvas: &mut Canvas<B>,
         frame: Rect,
         paths: &[Path],
+        obstacles: Vec<Rect>,
     ) -> DrawResult<B> {
         let mut items = Vec::new();
         for (series, entry) in at_most(MAX_SERIES, &self.series).iter().enumerate() {
@@ -374,6 +449,7 @@ impl Lines {
             },
             soft_obstacles: segments
                 .flat_map(|&[from, to]| rects_along(from, to))
+                .chain(obstacles)
                 .collect(),
             background: PAPER,
         };
@@ -382,6 +458,13 @@ impl Lines {
 }
 
 impl Facet {
+    /// Yields the first band with each name.
+    fn first_bands(&self) -> impl Iterator<Item = &Band> {
+        at_most(MAX_BANDS, &self.bands)
+            .iter()
+            .unique_by(|band| &band.name)
+    }
+
     fn lines(&self) -> &[Line] {
         at_most(MAX_LINES, &self.lines)
     }

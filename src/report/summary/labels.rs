@@ -55,6 +55,11 @@ impl Incidents {
         !self.names.is_empty()
     }
 
+    /// Returns `true` if an incident or a daily curve divides the trials into phases.
+    pub(super) fn has_phases(&self) -> bool {
+        self.has_timed() || self.has_daily_curve
+    }
+
     pub(super) fn has_multiple(&self) -> bool {
         self.names.len() > 1
     }
@@ -163,8 +168,7 @@ impl DecidedRun<'_> {
                 .as_ref()
                 .map(|phase| incidents.describe_phase(phase)),
             (TimeFilter::Worst, None)
-                if selector.metric.is_time_average()
-                    && (incidents.has_timed() || incidents.has_daily_curve) =>
+                if selector.metric.is_time_average() && incidents.has_phases() =>
             {
                 Some("in the worst phase".to_owned())
             }

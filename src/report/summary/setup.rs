@@ -285,7 +285,13 @@ pub(super) fn cache_rules(spec: &TierSpec) -> String {
 
     let mut rules = Vec::new();
     if !spec.ttl.is_never() {
-        rules.push(format!("TTL {}", time(spec.ttl.mean)));
+        rules.push(match spec.ttl.distribution() {
+            None => format!("TTL {}", time(spec.ttl.mean)),
+            Some(ttl) if ttl.max() < Duration::MAX => {
+                format!("TTL {} to {}", time(ttl.min()), time(ttl.max()))
+            }
+            Some(ttl) => format!("mean TTL {}", time(Duration::from_nanos_f64(ttl.mean()))),
+        });
     }
     rules.extend(
         spec.ttl_capped

@@ -365,29 +365,39 @@ impl<'a> Layout<'a> {
         table
     }
 
-    /// Builds a case's inline bar, scaled to the column's largest finite value or threshold.
+    /// Builds a case's inline bar. The columns that split one metric, such as by side or operation,
+    /// share a scale: their largest finite value or threshold.
     fn gauge(&self, series: &Series, case: usize, visible_cases: &[usize]) -> Option<Gauge> {
         if self.is_verbose || self.matrix.axis != Axis::Cases {
             return None;
         }
 
-        let value_for = |case: usize| Some(series.cells[case].value.as_ref().ok()?.value());
-        let limit = match series.role {
+        let value_for =
+            |series: &Series, case: usize| Some(series.cells[case].value.as_ref().ok()?.value());
+        let limit = |series: &Series| match series.role {
             MetricRole::Threshold(threshold) => Some(threshold.limit),
             _ => None,
         };
-        let values = visible_cases
+        let quantity = |series: &Series| (series.metric().name, series.metric().stat);
+        let siblings = self
+            .matrix
+            .series
             .iter()
-            .filter_map(|&case| value_for(case))
-            .chain(limit);
+            .filter(|other| quantity(other) == quantity(series));
+        let values = siblings.flat_map(|other| {
+            let values = visible_cases
+                .iter()
+                .filter_map(|&case| value_for(other, case));
+            values.chain(limit(other))
+        });
         let full_scale = values
             .filter(|value| value.is_finite())
             .fold(f64::MIN_POSITIVE, f64::max);
 
         let fraction = |value: f64| round_for_chart((value / full_scale).min(1.0));
         Some(Gauge {
-            value: fraction(value_for(case)?),
-            threshold: limit.map(fraction),
+            value: fraction(value_for(series, case)?),
+            threshold: limit(series).map(fraction),
         })
     }
 

@@ -227,7 +227,7 @@ fn metric_values_agree_across_outputs() {
             assert_in_csv(&run, entry);
             assert_in_summary_and_tiles(&run, entry);
         }
-        assert_load_chart_peaks_at(
+        assert_load_chart_reaches(
             &run,
             run.metric("", "utilization")["value"].as_f64().unwrap(),
         );
@@ -285,7 +285,8 @@ fn assert_in_summary_and_tiles(run: &Run, entry: &Value) {
     assert_eq!(tile["value"]["text"], *cell_text);
 }
 
-fn assert_load_chart_peaks_at(run: &Run, utilization: f64) {
+/// The table has the busiest minute, so the chart may show a shorter and higher peak.
+fn assert_load_chart_reaches(run: &Run, utilization: f64) {
     let points = run
         .dir
         .table("out/timeline.csv")
@@ -294,9 +295,5 @@ fn assert_load_chart_peaks_at(run: &Run, utilization: f64) {
     let peak = points
         .map(|row| row["value"].parse().unwrap())
         .fold(0.0, f64::max);
-    assert!(
-        (peak - utilization).abs() <= 1e-5 * peak,
-        "{peak}\n{}",
-        run.text()
-    );
+    assert!(utilization - peak <= 1e-5 * peak, "{peak}\n{}", run.text());
 }

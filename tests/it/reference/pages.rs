@@ -78,7 +78,7 @@ Every run has a map. The other charts depend on its question.
 | `staleness.svg` | The share of locations that can still return the old value, by time since a write | `visibility.csv`, source `locations` |
 | `latency.svg` | Latency by percentile, up to p99.9 | `latency.csv` |
 | `causes.svg` | The causes of stale reads, unless one dominates | `causes.csv` |
-| `timeline.svg`, `load.svg` | Errors, stale reads and load around a fault or a peak | `timeline.csv` |
+| `timeline.svg`, `load.svg` | Errors, stale reads and load around a fault or a peak, or over a day | `timeline.csv` |
 | `story.svg` | One typical stale read or failed flow | `run.json` |
 | `why-fixes.svg` | The fixes that `edgelag why` compared | `run.json` |
 ";

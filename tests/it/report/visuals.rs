@@ -172,8 +172,8 @@ fn timeline_separates_read_and_write_errors() {
 
     let timeline = plot(&visuals, "timeline");
     assert_eq!(
-        timeline["facets"][0]["incidents"],
-        serde_json::json!([[60.0, 120.0]])
+        timeline["facets"][0]["bands"],
+        serde_json::json!([{ "name": "down", "from": 60.0, "to": 120.0 }])
     );
     assert_eq!(
         pluck(&timeline["series"], "text"),
@@ -187,6 +187,108 @@ fn timeline_separates_read_and_write_errors() {
             _ => {}
         }
     }
+}
+
+/// The slices are 3.33 s long, so these faults start at the beginning of one, and in its two halves.
+#[test]
+fn nothing_rises_before_its_fault_starts() {
+    for start in [60.0, 61.0, 63.0] {
+        let fault =
+            format!("[fault.outage]\nwhat.replica-down = {{}}\nstart = '{start}s'\nfor = '20s'");
+        let scenario = EXPONENTIAL.replace("[site.store]", "timeout = '1s'\n[site.store]");
+        let dir = run(&format!("{scenario}{fault}"), "");
+
+        // Requests count by their start, so the few that the fault finds in flight come earlier.
+        let points = lines(&load_visuals(&dir), "timeline").concat();
+        let is_raised = |&&(_, fraction): &&(f64, f64)| fraction > 0.05;
+        let rises_at = points
+            .iter()
+            .filter(is_raised)
+            .map(|&(seconds, _)| seconds)
+            .fold(f64::MAX, f64::min);
+        assert!(
+            (start..start + 0.5).contains(&rises_at),
+            "{rises_at} for {start}"
+        );
+        assert!(pictures::words(&dir.text("out/timeline.svg")).contains("outage"));
+    }
+}
+
+/// Misses are 2,000/s × exp(-t / 5 s), and the capacity is 3,200/s.
+#[test]
+fn load_chart_has_the_resolution_of_its_caption() {
+    let scenario = indoc! {"
+        start = 'cold'
+        trials = 2
+        duration = '120s'
+        namespace.db = { keys = 10_000, replicas = ['FRA'], concurrency = 64, service = '20ms', cache.edge.ttl = '120s' }
+        client.app = { at = 'FRA', reads = '2000/s' }
+    "};
+    let dir = run(scenario, "");
+    assert!(pictures::words(&dir.text("out/load.svg")).contains("Each step covers 2"));
+
+    let steps = lines(&load_visuals(&dir), "load").concat();
+    for (step, expected) in steps.chunks(2).zip([0.515, 0.345, 0.231]) {
+        assert!((step[0].1 - expected).abs() < 0.03, "{steps:?}");
+    }
+}
+
+#[test]
+fn daily_curve_gets_a_load_chart_that_names_the_busiest_hour() {
+    let scenario = indoc! {"
+        trials = 2
+        namespace.db = { keys = 100, replicas = ['LHR'], concurrency = 1, service = '1s' }
+        client.app = { at = 'LHR', reads = '0.2/s', day.sine = { peak = '20h', night = 0.2 } }
+    "};
+    let words = pictures::words(&run(scenario, "").text("out/load.svg"));
+    assert!(words.contains("busiest hour, from 19:"), "{words}");
+}
+
+/// A quorum hides the loss of one of three replicas.
+#[test]
+fn fault_that_clients_barely_notice_gets_no_impact_table() {
+    let visuals = visuals_with_fault("replica-down.at = 'FRA'", "--set fault.f.detection_time=0s");
+    assert_eq!(visuals["impacts"], serde_json::json!([]));
+}
+
+/// The same error rate must get the same bar, whichever side or operation it describes.
+#[test]
+fn columns_of_one_metric_share_a_scale() {
+    let options = "--vary replication=consensus,multi-primary --show error_rate";
+    let visuals = visuals_with_fault("partition.at = ['SIN', 'NRT']", options);
+
+    let mut scales = Vec::new();
+    for cell in items(&plot(&visuals, "comparison")["rows"][0]["cells"]) {
+        let text = cell["text"].as_str().unwrap().trim_start_matches('~');
+        let percent = text
+            .strip_suffix('%')
+            .and_then(|text| text.parse::<f64>().ok());
+        if let Some(percent) = percent.filter(|&percent| percent > 0.0) {
+            scales.push((percent, cell["gauge"]["value"].as_f64().unwrap()));
+        }
+    }
+    assert!(scales.len() >= 2, "{scales:?}");
+    for (percent, length) in scales {
+        assert!(
+            (percent - 100.0 * length).abs() < 5.0,
+            "{percent}% gets {length}"
+        );
+    }
+}
+
+#[test]
+fn random_ttl_is_described_by_its_range() {
+    let scenario = GLOBAL.replace(
+        "timeout = \"1s\"",
+        "cache.edge.ttl.uniform = { min = '6s', max = '9s' }",
+    );
+    let setup = stored_summary(&run(&scenario, "")).setup;
+    assert!(
+        setup
+            .iter()
+            .any(|line| line.text.contains("TTL 6 s to 9 s")),
+        "{setup:?}"
+    );
 }
 
 /// Every case passes the one-hour staleness threshold, but only the store colocated with the users
@@ -493,7 +595,8 @@ fn lead_visual_matches_run_type() {
     for (extra_toml, options, lead) in [
         ("", "", "map"),
         (outage, "", "timeline"),
-        ("", "--vary client.users.writes=1/s,2/s", "sweep"),
+        ("", "--vary client.users.writes=1/s,2/s,3/s", "sweep"),
+        ("", "--vary client.users.writes=1/s,2/s", "table"),
         ("variant = { a = {}, b = {} }\n", "", "table"),
     ] {
         let dir = run(&format!("{extra_toml}{EXPONENTIAL}"), options);

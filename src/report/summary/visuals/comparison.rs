@@ -22,6 +22,9 @@ use crate::text::format::capitalized;
 
 pub(super) const NAMES: [&str; 3] = ["comparison-1", "comparison-2", "comparison-3"];
 
+/// Two points show no trend that the table doesn't.
+const MIN_POINTS: usize = 3;
+
 /// Longer sweeps are downsampled to this many points per curve.
 const MAX_POINTS: usize = 200;
 
@@ -51,12 +54,21 @@ pub(super) fn charts(data: &ChartData) -> Vec<Chart> {
     let grid = data.run.names.grid();
 
     let metrics = deciding_metrics(data, &(0..subjects.len()).collect_vec());
-    let chart = |(name, series): (&str, &Series)| match (&sweep, &grid) {
-        (Some(sweep), _) => Some(curve(data, name, series, sweep)),
-        (_, Some(grid)) => Some(heatmap(data, name, series, grid)),
+    let chart = |series: &Series| match (&sweep, &grid) {
+        (Some(sweep), _) => curve(data, series, sweep),
+        (_, Some(grid)) => Some(heatmap(data, series, grid)),
         (None, None) => None,
     };
-    NAMES.into_iter().zip(metrics).filter_map(chart).collect()
+    with_names(metrics.into_iter().filter_map(chart))
+}
+
+/// Numbers as many of the `charts` as there are [`NAMES`].
+fn with_names(charts: impl Iterator<Item = Chart>) -> Vec<Chart> {
+    let named = NAMES.into_iter().zip(charts).map(|(name, chart)| Chart {
+        name: name.to_owned(),
+        ..chart
+    });
+    named.collect()
 }
 
 /// Ranks the metrics that distinguish `cases`: the objective, the most frequently failed
@@ -147,18 +159,12 @@ fn search_curves(data: &ChartData, search: &Search) -> Vec<Chart> {
     };
     sweeps.sort_by_key(|(_, sweep)| rank(sweep).unwrap_or(usize::MAX));
 
-    let mut charts = Vec::new();
-    for (name, (search_series, sweep)) in NAMES.into_iter().zip(sweeps) {
+    with_names(sweeps.into_iter().filter_map(|(search_series, sweep)| {
         let cases = sweep.points.iter().map(|point| point.case).collect_vec();
-        if let Some(series) = deciding_metrics(data, &cases).first()
-            && !cases.is_empty()
-        {
-            let mut chart = curve(data, name, series, &sweep);
-            chart.title += &format!(": {}", series_name(data.run.scenario, &search_series.label));
-            charts.push(chart);
-        }
-    }
-    charts
+        let mut chart = curve(data, deciding_metrics(data, &cases).first()?, &sweep)?;
+        chart.title += &format!(": {}", series_name(data.run.scenario, &search_series.label));
+        Some(chart)
+    }))
 }
 
 impl Sweep {
@@ -188,7 +194,7 @@ impl Sweep {
     }
 }
 
-fn curve(data: &ChartData, name: &str, series: &Series, sweep: &Sweep) -> Chart {
+fn curve(data: &ChartData, series: &Series, sweep: &Sweep) -> Option<Chart> {
     let best = sweep
         .points
         .iter()
@@ -220,8 +226,8 @@ fn curve(data: &ChartData, name: &str, series: &Series, sweep: &Sweep) -> Chart 
     }
 
     let hint = best.map(|_| "The large dot is the best value that passes.");
-    Chart {
-        name: name.to_owned(),
+    (points.len() >= MIN_POINTS).then(|| Chart {
+        name: String::new(),
         title: format!("{} by {}", data.axis_title(&series.selector), sweep.setting),
         subtitle: data.subtitle(hint.as_slice(), points.len()),
         plot: Plot::Setting(SettingChart {
@@ -231,10 +237,10 @@ fn curve(data: &ChartData, name: &str, series: &Series, sweep: &Sweep) -> Chart 
             limit: data.limit(&series.selector),
             points,
         }),
-    }
+    })
 }
 
-fn heatmap(data: &ChartData, name: &str, series: &Series, grid: &CaseGrid) -> Chart {
+fn heatmap(data: &ChartData, series: &Series, grid: &CaseGrid) -> Chart {
     let mut positions = (0..grid.rows.len()).cartesian_product(0..grid.columns.len());
     let best = positions
         .find(|&(row, column)| grid.cases[row][column].is_some_and(|case| data.is_chosen(case)));
@@ -261,7 +267,7 @@ fn heatmap(data: &ChartData, name: &str, series: &Series, grid: &CaseGrid) -> Ch
 
     let [first, second] = &grid.settings;
     Chart {
-        name: name.to_owned(),
+        name: String::new(),
         title: format!("{} by {first} and {second}", data.title(&series.selector)),
         subtitle: subtitle(
             data,

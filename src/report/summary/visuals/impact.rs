@@ -101,8 +101,8 @@ struct Degradation {
     is_significant: bool,
 }
 
-/// Builds impact tables for up to `MAX_FAULTS` faults, highest error rate first. Each `any_of`
-/// location counts as a separate fault.
+/// Builds impact tables for up to `MAX_FAULTS` faults that have one worth showing, highest error rate
+/// first. Each `any_of` location counts as a separate fault.
 pub(super) fn impacts(data: &ChartData) -> Vec<Impact> {
     let mut faults: IndexMap<(String, String), Vec<Exposure>> = IndexMap::new();
     for candidate in data.representative_cases(MAX_FACETS) {
@@ -140,6 +140,7 @@ pub(super) fn impacts(data: &ChartData) -> Vec<Impact> {
             .filter_map(Exposure::error_rate)
             .fold(0.0, f64::max)
     };
+    faults.retain(|_, exposures| exposures.iter().any(Exposure::is_affected));
     faults.sort_by(|_, a, _, b| max_error_rate(b).total_cmp(&max_error_rate(a)));
 
     let worst_faults = faults.iter().take(MAX_FAULTS);
@@ -326,6 +327,27 @@ impl Exposure<'_> {
             })
             .map(|rate| rate.value())
             .reduce(f64::max)
+    }
+
+    /// Returns true if the fault makes 1% of any location's requests fail or go stale, or if it's a
+    /// slowdown that they notice.
+    fn is_affected(&self) -> bool {
+        const MIN_FRACTION: f64 = 0.01;
+
+        let mut metrics = FAILURE_RATES.to_vec();
+        if matches!(
+            self.fault.kind,
+            IncidentKind::Fault(FaultKind::LinkSlow | FaultKind::LinkLossy | FaultKind::SiteSlow)
+        ) {
+            metrics.extend(LATENCIES);
+        }
+
+        let pairs = metrics
+            .into_iter()
+            .cartesian_product(self.client_locations().unique().collect_vec());
+        pairs
+            .filter_map(|(metric, location)| self.degradation(metric, location))
+            .any(|degradation| degradation.is_significant && degradation.amount >= MIN_FRACTION)
     }
 
     /// Returns the names of other incidents that may overlap this fault and confound its impact.

@@ -114,7 +114,7 @@ impl Visuals {
         let data = ChartData::new(run);
         visuals.charts.push(map::with_results(&data));
         visuals.impacts = impact::impacts(&data);
-        if run.incidents.has_timed() {
+        if run.incidents.has_phases() {
             visuals.charts.extend(timelines::charts(&data));
         }
 
@@ -129,7 +129,7 @@ impl Visuals {
         }
         // Skip the trade-off chart if the run has faults. It plots only two metrics, so a case that
         // does badly on a third would look better than it is.
-        if visuals.impacts.is_empty() {
+        if run.cases().iter().all(|case| case.faults.is_empty()) {
             visuals.charts.extend(trade_off::chart(&data));
         }
         visuals.charts.extend(distributions::staleness(&data));

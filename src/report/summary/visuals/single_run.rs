@@ -104,7 +104,9 @@ pub(super) fn matrix_tiles(data: &ChartData, matrix: &MetricMatrix) -> Vec<Tile>
 }
 
 pub(super) fn tiles(data: &ChartData) -> Vec<Tile> {
-    let mut tiles = matrix_tiles(data, &MetricMatrix::headline(data.run));
+    let mut matrix = MetricMatrix::headline(data.run);
+    matrix.series.retain(|series| series.cells[0].value.is_ok());
+    let mut tiles = matrix_tiles(data, &matrix);
 
     // Put failed and inconclusive thresholds first, so they survive truncation.
     tiles.sort_by_key(|tile| {

@@ -5,12 +5,13 @@ use std::ops::Add;
 use itertools::Itertools;
 
 use edgelag_experiment::{TimelineMetric, TimelinePoint};
-use edgelag_model::case::{Case, Incident, MetricKey, Phase, Stage};
+use edgelag_model::case::MetricKey;
 
 use super::chart_data::ChartData;
-use crate::charts::lines::{Domain, Facet, LegendEntry, Line, Lines, MAX_FACETS};
+use crate::charts::lines::{Band, Domain, Facet, LegendEntry, Line, Lines, MAX_FACETS};
 use crate::charts::values::{AxisQuantity, Limit, SeriesPoint, round_for_chart};
 use crate::charts::{Chart, Plot, Tone};
+use crate::summary::labels::short_name;
 use crate::summary::sample::omits_time;
 use crate::text::format::capitalized;
 use crate::text::numbers::exact_time;
@@ -72,9 +73,13 @@ pub(super) fn charts(data: &ChartData) -> Vec<Chart> {
         || data.run.is_single_case()
     {
         let varies = |lowest, highest| highest > MIN_LOAD_RATIO * lowest;
-        let load = LOAD_METRICS
-            .into_iter()
-            .find(|&pair| is_plan || in_any_case(pair, varies));
+        let mut candidates = LOAD_METRICS.into_iter();
+        let is_daily = cases.iter().any(|&case| data.case(case).has_daily_curve());
+        let load = if is_plan || is_daily {
+            candidates.find(|&pair| in_any_case(pair, |_, _| true))
+        } else {
+            candidates.find(|&pair| in_any_case(pair, varies))
+        };
         charts.extend(load.map(|pair| chart(data, LOAD, &cases, &[pair])));
     }
     if !failure_metrics.is_empty() {
@@ -117,7 +122,7 @@ fn chart(data: &ChartData, name: &str, cases: &[usize], metrics: &[MetricPair]) 
     Chart {
         name: name.to_owned(),
         title: capitalized(&subjects.dedup().join(" and ")) + " over time",
-        subtitle: subtitle(data, cases),
+        subtitle: subtitle(data, cases, metrics[0].0),
         plot: Plot::Lines(Lines {
             x: Domain::SecondsOfTrial,
             y: AxisQuantity::new(metrics[0].0.unit()),
@@ -146,19 +151,8 @@ fn usable_capacity(data: &ChartData) -> Limit {
     }
 }
 
-fn subtitle(data: &ChartData, cases: &[usize]) -> String {
-    let when = data
-        .run
-        .incidents
-        .describe_phase(&Phase::for_all(Stage::During));
-    let is_shaded = cases
-        .iter()
-        .any(|&case| !incident_times(data.case(case)).is_empty());
-    let mut text = if is_shaded {
-        format!("Across all locations; shaded {when}.")
-    } else {
-        "Across all locations.".to_owned()
-    };
+fn subtitle(data: &ChartData, cases: &[usize], metric: MetricKey) -> String {
+    let mut text = "Across all locations.".to_owned();
 
     let first_point = |&case: &usize| data.results(case).curves.first()?.timeline.first();
     let intervals = cases
@@ -166,10 +160,10 @@ fn subtitle(data: &ChartData, cases: &[usize]) -> String {
         .filter_map(first_point)
         .map(|point| point.to - point.from);
     if let Some(seconds) = intervals.reduce(f64::max) {
-        text += &format!(" Each point covers {}.", exact_time(seconds));
+        text += &format!(" Each step covers {}.", exact_time(seconds));
     }
-    if cases.iter().any(|&case| omits_time(data.case(case))) {
-        text += " Quiet periods are sampled and drawn as their mean.";
+    if metric == MetricKey::UTILIZATION || cases.iter().any(|&case| omits_time(data.case(case))) {
+        text += " Steady periods are drawn as their mean.";
     }
     if let [case] = *cases
         && !data.run.is_single_case()
@@ -180,6 +174,8 @@ fn subtitle(data: &ChartData, cases: &[usize]) -> String {
 }
 
 fn facet(data: &ChartData, case: usize, metrics: &[MetricPair]) -> Facet {
+    let bands = bands(data, case);
+
     let mut lines = Vec::new();
     for (series, &pair) in metrics.iter().enumerate() {
         let points = points(data, case, pair);
@@ -190,34 +186,78 @@ fn facet(data: &ChartData, case: usize, metrics: &[MetricPair]) -> Facet {
 
         // Break the line at gaps, to avoid interpolating over unmeasured time.
         for segment in points.chunk_by(|a, b| a.to >= b.from) {
-            let samples = segment.iter().map(|point| SeriesPoint {
-                x: point.from.midpoint(point.to),
-                y: round_for_chart(point.estimate.value),
-                interval: None,
-            });
             lines.push(Line {
                 series,
-                samples: samples.collect(),
+                samples: steps(segment, &bands),
             });
         }
     }
 
     Facet {
         name: data.run.names.name(case),
-        incidents: incident_times(data.case(case)),
+        bands,
         lines,
     }
 }
 
-/// Returns the `(start, end)` of each fixed-time incident period, in seconds.
-fn incident_times(case: &Case) -> Vec<(f64, f64)> {
-    let incidents = case.timed_incidents();
-    incidents
-        .iter()
-        .flat_map(Incident::periods)
-        .filter(|period| !period.is_empty())
-        .unique()
-        .map(|period| (period.start.as_secs_f64(), period.end.as_secs_f64()))
+/// Draws each of the consecutive `points`, at least one, as a level over its time slice.
+///
+/// A slice in which an incident starts owes its change to that incident, and one in which it ends owes
+/// any rise to the recovery. The previous level holds until then.
+fn steps(points: &[TimelinePoint], bands: &[Band]) -> Vec<SeriesPoint> {
+    let corner = |x, point: &TimelinePoint| SeriesPoint {
+        x,
+        y: round_for_chart(point.estimate.value),
+        interval: None,
+    };
+
+    let mut corners = vec![corner(points[0].from, &points[0])];
+    for [previous, point] in points.array_windows() {
+        let rises = point.estimate.value > previous.estimate.value;
+        let ends = bands.iter().map(|band| band.to).filter(|_| rises);
+        let changes = bands.iter().map(|band| band.from).chain(ends);
+        let within = changes.filter(|time| (point.from..point.to).contains(time));
+
+        let start = within.reduce(f64::min).unwrap_or(point.from);
+        corners.extend([corner(start, previous), corner(start, point)]);
+    }
+    corners.extend(points.last().map(|last| corner(last.to, last)));
+    corners
+}
+
+/// Lists the fixed times of the incidents in any alternative of `case`, or else its busiest hour.
+fn bands(data: &ChartData, case: usize) -> Vec<Band> {
+    let mut periods = Vec::new();
+    for results in &data.run.candidate(case).cases {
+        for incident in results.case.timed_incidents() {
+            let name = short_name(&incident.name);
+            periods.extend(
+                incident
+                    .periods()
+                    .iter()
+                    .map(|times| (name.clone(), times.clone())),
+            );
+        }
+    }
+    if periods.is_empty() {
+        for hour in data.case(case).busiest_hour() {
+            periods.push((
+                format!("busiest hour, from {} UTC", hour.start.time_of_day()),
+                hour,
+            ));
+        }
+    }
+
+    let distinct = periods
+        .into_iter()
+        .filter(|(_, times)| !times.is_empty())
+        .unique();
+    distinct
+        .map(|(name, times)| Band {
+            name,
+            from: times.start.as_secs_f64(),
+            to: times.end.as_secs_f64(),
+        })
         .collect()
 }
 

@@ -236,9 +236,13 @@ fn lines(fuzzer: &mut Fuzzer) -> Value {
 fn facet(fuzzer: &mut Fuzzer) -> Value {
     json!({
         "name": fuzzer.text(),
-        "incidents": fuzzer.list(Fuzzer::pair),
+        "bands": fuzzer.list(band),
         "lines": fuzzer.short_list(line),
     })
+}
+
+fn band(fuzzer: &mut Fuzzer) -> Value {
+    json!({ "name": fuzzer.text(), "from": fuzzer.number(), "to": fuzzer.number() })
 }
 
 fn line(fuzzer: &mut Fuzzer) -> Value {
