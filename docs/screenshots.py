@@ -7,8 +7,8 @@ Instead, a sidecar file records the source page's hash.
 import hashlib
 import subprocess
 
-# Just wide enough to fit the setup beside the map, and cropped below the request path.
-WIDTH, HEIGHT = 1140, 760
+# Just wide enough to fit the table beside the map, and cropped below the request path.
+WIDTH, HEIGHT = 1260, 880
 # Maps each file name to Chromium's `preferredColorScheme` value.
 SCHEMES = {"report-dark.png": 0, "report-light.png": 1}
 FINGERPRINT = "report.sha256"

@@ -74,7 +74,7 @@ fn summary_shows_worst_value_per_metric() {
     for options in ["", "--require read.p99<1s", "--vary concurrency=10,20"] {
         let output = dir().edgelag(&format!("run s.toml {options}")).run();
         assert!(
-            output.unwrapped_stdout().contains("Write errors: 100%"),
+            output.unwrapped_stdout().contains("100% of writes fail"),
             "{}",
             output.stdout()
         );

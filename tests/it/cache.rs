@@ -12,7 +12,7 @@ fn summary_reports_load_on_failing_origin() {
     let summary = dir.edgelag("run s.toml").run().exits(0).stdout();
 
     assert!(
-        summary.contains("Origin requests: 0.087/s → 17/s"),
+        summary.contains("Origin requests are 17/s during the fault, up from 0.087/s"),
         "{summary}"
     );
     assert!(summary.contains("store returns errors"), "{summary}");

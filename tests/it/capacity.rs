@@ -52,7 +52,7 @@ fn cold_cache_passes_narrowly() {
     assert!(
         results["summary"]
             .to_string()
-            .contains("Requests queue for the first")
+            .contains("during the cold start")
     );
 
     assert_eq!(

@@ -77,9 +77,7 @@ fn identical_variants_differ_by_exactly_zero() {
         }
 
         assert!(
-            output
-                .stdout()
-                .contains("Summary\n  No clear difference in "),
+            output.stdout().contains("\n\nIn both cases, "),
             "{}",
             output.stdout()
         );
@@ -193,7 +191,7 @@ fn verdicts_appear_in_text_tables_and_json() {
     let stdout = output.stdout();
 
     for line in [
-        "Stale reads: 1.4% → 0% with strict\n",
+        "With weak, ~1.4% of reads are stale (cause: replication lag); never with strict\n",
         "Run      4 trials of 22 s\n",
         "Report   results/q/report.html\n",
     ] {
@@ -397,7 +395,7 @@ fn overrides_apply_to_all_files() {
     let dir = two_files();
     let settings = "--seed 3 --trials 2 --set namespace.kv.cache.edge.ttl=4s -o out";
     let output = dir
-        .edgelag(&format!("run small.toml other.toml {settings}"))
+        .edgelag(&format!("run small.toml other.toml -v {settings}"))
         .run()
         .exits(0);
     assert_eq!(output.stderr(), "");
@@ -458,8 +456,11 @@ fn summary_omits_small_differences() {
     "#};
 
     for (far, summary) in [
-        ("104ms", "No clear difference in read latency"),
-        ("106ms", "100 ms → 106 ms with far"),
+        ("104ms", "In both cases, read latency p50 is 100–104 ms"),
+        (
+            "106ms",
+            "With far, read latency p50 is 106 ms; 100 ms with near",
+        ),
     ] {
         let dir = TestDir::empty().file("case.toml", text.replace("FAR", far));
         let output = dir.edgelag("run case.toml").run().exits(0);

@@ -99,14 +99,11 @@ fn assert_formats_match_summary(scenario: &str) {
 
     let dir = TestDir::empty();
     let markdown = run(scenario, "--format markdown", &dir).stdout();
-    // The summary is the first list. The second one describes the simulated setup.
-    let first_list: Vec<String> = markdown
-        .lines()
-        .skip_while(|line| !line.starts_with("- "))
-        .map_while(|line| line.strip_prefix("- "))
-        .map(|item| item.replace('\\', ""))
+    let paragraphs = markdown.split("\n\n").skip(1).take(summary.len());
+    let headline: Vec<String> = paragraphs
+        .map(|text| text.replace(['\\', '*'], ""))
         .collect();
-    assert_eq!(first_list, summary);
+    assert_eq!(headline, summary);
 }
 
 /// Checks the output formats for the two published comparisons that run fastest.

@@ -122,7 +122,7 @@ fn down_replica_does_not_count_as_stale() {
 fn failover_summary_reports_downtime() {
     let run = Run::named("failover-summary", "--trials 10");
 
-    run.line("Writes are down for 30 s everywhere");
+    assert_eq!(cell(&run.summary, "Write downtime", "During"), "30 s");
     run.assert_within("", "utilization", 0.01..=0.05);
     let stale = run.list("thresholds").last().unwrap();
     assert_eq!(
@@ -138,14 +138,13 @@ fn failover_summary_reports_downtime() {
 fn failover_comparison_reports_downtime_and_lost_writes() {
     let run = Run::named("failover", "");
 
-    let downtime = run.line("In both cases, writes are down for 30 s");
-    assert!(
-        [", and 57,", ", and 58,", ", and 59,", ", and 60,"]
-            .iter()
-            .any(|count| downtime.contains(count)),
-        "{downtime}"
-    );
-    let lost = number_after(run.line("no loss with sync"), "With async, ");
+    for case in ["async", "sync"] {
+        assert_eq!(cell(&run.summary, case, "Write downtime"), "30 s");
+        let thousands = number_after(cell(&run.summary, case, "Failed writes"), "");
+        assert!((57.0..=60.0).contains(&thousands), "{}", run.text());
+    }
+    assert_eq!(cell(&run.summary, "sync", "Lost writes"), "never");
+    let lost = number_after(cell(&run.summary, "async", "Lost writes"), "");
     assert!((370.0..=530.0).contains(&lost), "{lost}");
 }
 
@@ -229,7 +228,7 @@ fn disjoint_intervals_show_clear_difference() {
         "--show read.p50,write.p50",
     );
 
-    run.line("Read latency p50: 2 ms → ");
+    assert!(run.line("Read latency p50 is ").ends_with(", up from 2 ms"));
     run.assert_within("", "recovery", 0.0..=5.0);
 }
 
@@ -267,7 +266,7 @@ fn terminal_and_chart_format_durations_identically() {
 #[test]
 fn small_sample_can_fail_percentile_threshold() {
     let run = Run::named("unmarked-violation", "");
-    let staleness = &run.summary.tables[0].rows[1].cells[0];
+    let staleness = &run.summary.tables[0].rows[0].cells[2];
     assert_eq!(
         (staleness.text.as_str(), staleness.mark),
         ("60 s", Some(VerdictMark::Fail))
@@ -298,7 +297,7 @@ fn retry_storm_never_recovers() {
         "--trials 4",
     );
 
-    assert!(run.line("don't recover").starts_with("With four-retries"));
+    assert!(run.line("can't catch up").starts_with("With four-retries"));
     assert_eq!(
         cell(&run.summary, "four-retries", "Recovery"),
         "does not recover"
@@ -328,7 +327,8 @@ fn outage_behind_cache_counts_as_downtime() {
     let run = Run::new(scenario, "");
 
     run.assert_within("", "read.longest_outage", 119.0..=121.0);
-    let percent = number_after(run.line("% of reads fail for "), "");
+    run.line("Reads are partly down for 120 s");
+    let percent = number_after(cell(&run.summary, "Read errors", "During"), "");
     assert!((21.0..=25.0).contains(&percent), "{percent}");
 }
 

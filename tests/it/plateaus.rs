@@ -116,7 +116,7 @@ fn downtime_without_a_failover_fails_at_any_rate() {
     let results = run(text, "--require write.longest_outage<1000s");
     assert_ne!(results["thresholds"][0]["status"], "fail");
     assert!(
-        results["summary"].to_string().contains("are down for"),
+        results["summary"].to_string().contains("Read downtime"),
         "{}",
         results["summary"]
     );
@@ -207,7 +207,7 @@ fn overload_behind_a_cache_fails_before_memory_runs_out() {
     let dir = TestDir::empty().file("case.toml", text);
     let output = dir.edgelag("run case.toml --threads 1").run().exits(1);
     assert!(
-        output.stdout().contains("FAIL: overload"),
+        output.stdout().contains("FAIL: the servers"),
         "{}",
         output.stdout()
     );

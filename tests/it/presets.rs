@@ -19,10 +19,10 @@ fn system_over_limit_is_not_ranked() {
         .exits(0)
         .stdout();
     let summary = text.split("\n\n").nth(1).unwrap();
-    let lines: Vec<&str> = summary.lines().skip(1).map(str::trim).collect();
+    let lines: Vec<&str> = summary.lines().collect();
 
     let rejection =
-        "Vercel Global Config: the system does not allow 50 MB of values; the limit is 1 MB";
+        "With Vercel Global Config, the system does not allow 50 MB of values; the limit is 1 MB";
     assert_eq!(lines[0], rejection);
     assert!(
         lines.len() > 1 && !lines[1..].concat().contains("Vercel"),

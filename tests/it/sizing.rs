@@ -174,11 +174,8 @@ fn close_call_exhausts_budget_and_suggests_more_effort() {
     };
     let (summary, results) = run(1);
 
-    let first_line = summary.lines().nth(3).unwrap();
-    assert!(
-        first_line.starts_with("  INCONCLUSIVE: stale reads 15."),
-        "{summary}"
-    );
+    let first_line = summary.lines().nth(2).unwrap();
+    assert!(first_line.starts_with("INCONCLUSIVE: 15."), "{summary}");
     assert!(first_line.ends_with("try --effort 0.8"), "{summary}");
 
     let rounds = &dir.json("out/run.json")["cases"][0]["rounds"];
@@ -216,7 +213,10 @@ fn overloaded_case_is_reported_as_failed() {
     let command = "run s.toml -o out --vary reads=50/s,110/s,900/s --require read.p99<1h \
                    --maximize throughput";
     let summary = dir.edgelag(command).run().exits(0).unwrapped_stdout();
-    assert!(summary.contains("110 reads/s fails: overload"), "{summary}");
+    assert!(
+        summary.contains("With 110 reads/s, the servers of `kv` in IAD can't keep up"),
+        "{summary}"
+    );
 
     let thresholds = dir.table("out/thresholds.csv");
     let reasons = thresholds.iter().filter(|row| row["kind"] == "require");

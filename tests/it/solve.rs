@@ -50,10 +50,10 @@ fn solve(scenario: &str, options: &str) -> Vec<f64> {
         .collect()
 }
 
-/// Extracts the text between the "Summary" heading and the table as a single line.
+/// Extracts the headline as a single line.
 fn summary(output: &CommandOutput) -> String {
     let text = output.stdout();
-    let lines = text.lines().skip(3).take_while(|line| !line.is_empty());
+    let lines = text.lines().skip(2).take_while(|line| !line.is_empty());
     lines.map(str::trim).collect::<Vec<_>>().join(" ")
 }
 
@@ -70,7 +70,8 @@ fn max_ttl_matches_closed_form() {
 #[test]
 fn min_concurrency_is_exact() {
     let output = run(QUEUE, "--minimize concurrency").exits(0);
-    let expected = "Lowest concurrency that passes: 9 8 fails: utilization in Washington 75%";
+    let expected =
+        "Lowest concurrency that passes: 9 With concurrency 8, utilization in Washington is 75%";
     assert!(
         summary(&output).starts_with(expected),
         "{}",
@@ -251,10 +252,15 @@ fn finds_best_placement_among_provider_regions() {
         reads = "30/s"
     "#};
 
-    let summary = summary(&run(scenario, "").exits(0));
-    let (verdict, _) = summary.split_once("Not exhaustive").expect(&summary);
+    let output = run(scenario, "").exits(0);
+    assert!(
+        output.stdout().contains("not exhaustive"),
+        "{}",
+        output.stdout()
+    );
+    let summary = summary(&output);
     for region in ["sa-east-1", "ap-south-1", "ap-southeast-2"] {
-        assert_eq!(verdict.matches(region).count(), 1, "{summary}");
+        assert_eq!(summary.matches(region).count(), 1, "{summary}");
     }
 }
 

@@ -107,7 +107,7 @@ fn summary_leads_with_writes_lost_to_clock_skew() {
     let summary = run_command(&clock_skew_scenario("ahead = '2s'"), "run", "--trials 5");
     // Each trial loses 12% of its 1,800 writes. The count is a lower bound because losses continue
     // until the trial ends.
-    assert_contains(&summary, "Summary ≥220 acknowledged writes are lost");
+    assert_contains(&summary, "s ≥220 acknowledged writes are lost");
     assert_contains(&summary, "clock skew");
 }
 
@@ -270,7 +270,7 @@ fn disabling_snapshot_reads_fixes_staleness() {
     let text = snapshot_read_scenario("10s", "10ms");
     assert_contains(
         &run_command(&text, "run", "--trials 3"),
-        "are stale (snapshot reads)",
+        "are stale, for up to 10 s (cause: snapshot reads)",
     );
 
     let fixes = Fixes::with_options(&text, "--trials 4");

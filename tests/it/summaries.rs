@@ -1,12 +1,13 @@
 //! Regression tests for run summaries that misled readers.
 
 mod examples;
+mod headlines;
 mod properties;
 mod rare_writes;
 
 use indoc::{formatdoc, indoc};
 
-use edgelag_report::{RunSummary, TableCell, TableRow};
+use edgelag_report::{RunSummary, SummaryTable, TableCell, TableColumn};
 use edgelag_test_support::fixtures::workloads::FEW_KEYS;
 use edgelag_test_support::scenario_text::SMALL;
 
@@ -30,7 +31,7 @@ pub(crate) fn assert_summaries_match(dir: &TestDir, output: &CommandOutput) {
 
     let mut texts = summary.lines.clone();
     for row in summary.tables.iter().flat_map(|table| &table.rows) {
-        texts.push(row.marked_name());
+        texts.push(row.marked_name().trim_start().to_owned());
         texts.extend(row.cells.iter().map(TableCell::marked_text));
     }
 
@@ -63,17 +64,25 @@ pub(crate) fn number_after(sentence: &str, prefix: &str) -> f64 {
     digits.and_then(|line| line.parse().ok()).expect(sentence)
 }
 
-/// Returns the cell text for `row` in the first column whose heading starts with `heading`.
+/// Returns the text of the cell where two labels meet, whichever of them is the row's. A label matches
+/// the start of a column's heading or of a row's name, which a group qualifies as in `Group: Name`.
 #[track_caller]
-pub(crate) fn cell<'s>(summary: &'s RunSummary, row: &str, heading: &str) -> &'s str {
-    let text = summary.tables.iter().find_map(|table| {
-        let column = table
-            .columns
-            .iter()
-            .position(|line| line.heading.starts_with(heading))?;
-        Some(&table.rows.iter().find(|line| line.name == row)?.cells[column].text)
-    });
-    text.unwrap_or_else(|| panic!("no `{row}` under `{heading}`:\n{}", summary.to_text(&[])))
+pub(crate) fn cell<'s>(summary: &'s RunSummary, first: &str, second: &str) -> &'s str {
+    let find = |table: &'s SummaryTable, row: &str, column: &str| {
+        let mut columns = table.columns.iter();
+        let column = columns.position(|it| match column {
+            "" => it.heading.is_empty() && !it.is_text,
+            _ => it.heading.starts_with(column),
+        })?;
+        let row = table.rows.iter().find(|it| {
+            it.name.starts_with(row) || format!("{}: {}", it.group, it.name).starts_with(row)
+        })?;
+        Some(row.cells[column].text.as_str())
+    };
+
+    let mut tables = summary.tables.iter();
+    let text = tables.find_map(|it| find(it, first, second).or_else(|| find(it, second, first)));
+    text.unwrap_or_else(|| panic!("no `{first}` with `{second}`:\n{}", summary.to_text(&[])))
 }
 
 /// Returns the first setup line labeled `label`, or an empty string if there is none.
@@ -94,7 +103,8 @@ fn summary_focuses_on_namespace_with_reads() {
     let first = &summary.lines[0];
 
     assert!((4.0..11.0).contains(&number_after(first, "")), "{first}");
-    let max_staleness = number_after(first, " are stale (change stream lag), for up to ");
+    let max_staleness = number_after(first, " are stale, for up to ");
+    assert!(first.ends_with("(cause: change stream lag)"), "{first}");
     assert!((45.0..=90.1).contains(&max_staleness), "{first}");
 }
 
@@ -111,8 +121,8 @@ fn nonzero_max_staleness_does_not_tie_with_best() {
     let lines = summary.lines.clone();
     assert_eq!(lines[0], "Lowest max staleness: CockroachDB (never)");
 
-    let rows = summary.tables[0].rows.iter();
-    let names: Vec<String> = rows.map(TableRow::marked_name).collect();
+    let cases = summary.tables[0].columns.iter().skip(1);
+    let names: Vec<String> = cases.map(TableColumn::marked_heading).collect();
     assert_eq!(names[0], "▶ CockroachDB");
     assert!(
         names[1..].iter().all(|name| !name.starts_with('▶')),
@@ -137,7 +147,7 @@ fn slowest_system_fails_threshold_in_short_run() {
         "FAIL: 2 of 3 cases pass: DynamoDB eventual and CockroachDB"
     );
     let last = lines.last().unwrap();
-    assert!(last.starts_with("Workers KV fails: "), "{lines:#?}");
+    assert!(last.starts_with("With Workers KV, "), "{lines:#?}");
 }
 
 #[test]
@@ -153,19 +163,13 @@ fn unexercised_guarantee_does_not_pass() {
 
 /// Returns the highest p99 read latency in the first table, in milliseconds.
 fn max_read_p99(summary: &RunSummary) -> f64 {
-    let table = &summary.tables[0];
-    let p99 = table
-        .columns
+    let mut rows = summary.tables[0].rows.iter();
+    let p99 = rows.find(|row| row.name == "Read latency p99").unwrap();
+    let texts = p99
+        .cells
         .iter()
-        .position(|column| column.heading == "Read latency p99")
-        .unwrap();
-
-    let mut slowest: f64 = 0.0;
-    for row in &table.rows {
-        let text = row.cells[p99].text.trim_start_matches('~');
-        slowest = slowest.max(number_after(text, ""));
-    }
-    slowest
+        .map(|cell| cell.text.trim_start_matches('~'));
+    texts.map(|text| number_after(text, "")).fold(0.0, f64::max)
 }
 
 /// The summary must flag that replica placement differs, since only Cassandra sends Tokyo reads
@@ -191,7 +195,7 @@ fn forbidden_setting_never_passes() {
 
     assert_eq!(lines[0], "FAIL: neither case passes");
     assert!(
-        lines[1].starts_with("TTL 30 s fails: max staleness "),
+        lines[1].starts_with("With TTL 30 s, max staleness is "),
         "{lines:#?}"
     );
 
@@ -208,7 +212,7 @@ fn closest_placement_reports_worst_city() {
 
     assert_eq!(lines[0], "FAIL: neither case passes");
     assert!(
-        number_after(&lines[1], "Paris fails: read latency p99 in Sydney ") > 170.0,
+        number_after(&lines[1], "With Paris, read latency p99 in Sydney is ") > 170.0,
         "{lines:#?}"
     );
 }
@@ -220,7 +224,7 @@ fn closest_placement_reports_worst_city() {
 fn lost_writes_come_first() {
     let lines = run_summary(include_str!("summaries/promotion.toml"), "--trials 3", 0).lines;
     assert!(
-        lines[0].ends_with(" acknowledged writes are lost on average")
+        lines[0].contains(" acknowledged writes are lost on average")
             && (560.0..=640.0).contains(&number_after(&lines[0], "")),
         "{lines:#?}"
     );
@@ -307,8 +311,8 @@ fn censored_objective_is_reported_as_unknown() {
     );
 }
 
-/// Workers KV is disqualified by a TTL below its 30 s minimum. The summary must not report "No
-/// clear difference", since Workers KV serves stale reads and etcd doesn't.
+/// Workers KV is disqualified by a TTL below its 30 s minimum. The summary must not report one
+/// result for both cases, since Workers KV serves stale reads and etcd doesn't.
 #[test]
 #[ignore = "slow"]
 fn forbidden_case_does_not_tie_with_others() {
@@ -322,13 +326,10 @@ fn forbidden_case_does_not_tie_with_others() {
     let summary = run_summary(scenario, "--trials 3", 0);
     let lines = &summary.lines;
     assert!(
-        lines[0].starts_with("Workers KV: the system does not allow "),
+        lines[0].starts_with("With Workers KV, the system does not allow "),
         "{lines:#?}"
     );
-    assert!(
-        !lines.concat().contains("No clear difference"),
-        "{lines:#?}"
-    );
+    assert!(!lines.concat().contains("In both cases"), "{lines:#?}");
 }
 
 /// Throughput must reveal a fault that coordinated omission hides from the error rate: a
@@ -351,7 +352,7 @@ fn closed_loop_throughput_reveals_fault() {
             "",
         )
     };
-    assert!(throughput("During") < 0.8 * throughput("Before"));
+    assert!(throughput("During") < 0.8 * throughput("Normal"));
 }
 
 #[test]
@@ -385,10 +386,13 @@ fn reports_origin_offload_from_shared_cache() {
         0,
     )
     .lines;
-    let line = lines
-        .iter()
-        .find(|line| line.starts_with("Origin requests: 0.45/s → "));
-    let factor = number_after(line.expect("there is such a line"), " with shared (");
+    let line = lines.iter().find(|line| line.contains("origin requests"));
+    let line = line.unwrap_or_else(|| panic!("{lines:#?}"));
+    assert!(
+        line.starts_with("With alone, origin requests are 0.45/s; "),
+        "{line}"
+    );
+    let factor = 0.45 / number_after(line, "; ");
     assert!((25.0..=31.0).contains(&factor), "{lines:#?}");
 }
 
@@ -397,7 +401,7 @@ fn reports_origin_offload_from_shared_cache() {
 fn reports_not_found_reads_by_default() {
     let scenario = include_str!("summaries/examples/periodic-job.toml");
     let lines = run_summary(scenario, "--vary expires=1h,5min", 0).lines;
-    let percent = number_after(&lines[0], "Not-found reads: 0% → ");
+    let percent = number_after(&lines[0], "With expires 5 min, ");
     assert!((48.0..=52.0).contains(&percent), "{lines:#?}");
 }
 
@@ -408,14 +412,14 @@ fn reports_latency_during_fault() {
     let scenario = include_str!("summaries/examples/three-copies.toml");
     let lines = run_summary(scenario, "", 0).lines;
     assert!(
-        lines[1].ends_with(": 0.5 ms → 35 ms during the fault (70× higher)"),
+        lines[0].ends_with(" is 35 ms during the fault, up from 0.5 ms"),
         "{lines:#?}"
     );
 
     let lines = run_summary(scenario, "--require read.p99<50ms", 0).lines;
     assert_eq!(
         lines[0],
-        "PASS: read latency p99 during the fault 35 ms (must be < 50 ms)"
+        "PASS: read latency p99 is 35 ms during the fault (must be < 50 ms)"
     );
 }
 
@@ -430,12 +434,12 @@ fn reports_each_partition_side() {
     let summary = run_summary(scenario, "", 0);
 
     assert_eq!(
-        cell(&summary, "Read errors on the Tokyo side", "During"),
+        cell(&summary, "On the Tokyo side: Read errors", "During"),
         "100%"
     );
     assert_eq!(
-        cell(&summary, "Read errors on the Frankfurt side", "During"),
-        "none seen"
+        cell(&summary, "On the Frankfurt side: Read errors", "During"),
+        "0"
     );
     run_summary(scenario, "--require read.error_rate<2%", 0);
     run_summary(scenario, "--require read.error_rate{location=NRT}<2%", 1);
@@ -453,12 +457,12 @@ fn compares_policies_by_worse_partition_side() {
         fault.split = { what.partition.at = ['NRT'], for = '100s' }"};
     let summary = run_summary(scenario, "--vary replication=quorum,primary-backup", 0);
 
-    let line = &summary.lines[0];
-    assert!(
-        line.contains("quorum, writes are down for 100 s in Tokyo")
-            || line.contains("backup, writes are down for 100 s in Frankfurt"),
-        "{line}"
-    );
+    let errors = |side: &str, policy: &str| {
+        let row = format!("On the {side} side: Write errors");
+        number_after(cell(&summary, &row, &format!("replication {policy}")), "")
+    };
+    assert!(errors("Tokyo", "quorum") > 95.0 && errors("Frankfurt", "primary") > 95.0);
+    assert!(summary.lines[0].contains("of writes on the Tokyo side fail"));
 }
 
 /// The cache causes most stale reads over the whole run, but replication lag dominates during the
@@ -488,7 +492,8 @@ fn stale_read_cause_matches_phase() {
     let cause = |label: &str| {
         let options = format!("--require stale_rate{label}<1%");
         let first = run_summary(scenario, &options, 1).lines.remove(0);
-        first.split_once("cause: ").expect(&first).1.to_owned()
+        let (_, cause) = first.split_once("cause: ").expect(&first);
+        cause.trim_end_matches(')').to_owned()
     };
     assert_eq!(cause(""), "replication lag");
     assert_eq!(cause("{during=slow}"), "replication lag");
@@ -507,7 +512,7 @@ fn recovery_includes_cache_refill() {
         fault.restart = { what.site-down = { at = 'FRA', caches_only = true }, start = '5min', for = '10s' }"};
     let summary = run_summary(scenario, "", 0);
 
-    let seconds = number_after(cell(&summary, "Recovery time", "value"), "");
+    let seconds = number_after(cell(&summary, "Recovery time", "During"), "");
     assert!((20.0..=60.0).contains(&seconds), "{seconds}");
 }
 
@@ -526,10 +531,10 @@ fn setup_points_to_preset_assumptions() {
 fn any_metric_can_be_shown() {
     let summary = run_summary(FEW_KEYS, "--show behind,read.p90 --trials 2", 0);
     assert!(
-        summary.lines[0].starts_with("Versions behind: "),
+        summary.lines[0].starts_with("Versions behind "),
         "{summary:#?}"
     );
-    assert!(cell(&summary, "Read latency p90", "value").ends_with(" ms"));
+    assert!(cell(&summary, "Read latency p90", "").ends_with(" ms"));
 }
 
 /// Random lag on an ordered log delivers writes in bursts. The summary must list that as an
@@ -556,7 +561,7 @@ fn lag_bursts_are_reported_as_assumption_not_peak() {
         let summary = run_summary(scenario, options, 0);
         assert_eq!(setup(&summary, "Assumed").contains("stalls"), has_bursts);
 
-        let utilization = number_after(&summary.lines[0], ": ");
+        let utilization = number_after(&summary.lines[0], " is ");
         assert!((85.0..=89.0).contains(&utilization), "{utilization}");
     }
 }
@@ -564,7 +569,7 @@ fn lag_bursts_are_reported_as_assumption_not_peak() {
 /// Jobs read from the lagging backup and miss their own writes, except while that backup is down.
 /// The summary must still report the failed flows.
 #[test]
-fn reports_alert_masked_by_fault() {
+fn reports_failures_masked_by_fault() {
     let scenario = indoc! {"
         trials = 3
         namespace.db = { keys = 1000, replicas = ['IAD', 'FRA'], replication.primary-backup.lag = '2s' }
@@ -576,11 +581,16 @@ fn reports_alert_masked_by_fault() {
         "--vary lag=1s,2s",
         "--minimize read.p50",
     ] {
-        let text = run_summary(scenario, options, 0).lines.join("\n");
+        let summary = run_summary(scenario, options, 0);
+        let mut rows = summary.tables[0].rows.iter();
+        let failed = rows.find(|row| row.name == "Failed flows").unwrap();
+        let mut rates = failed
+            .cells
+            .iter()
+            .map(|cell| cell.text.trim_matches(['%', '>']));
         assert!(
-            text.lines()
-                .any(|line| line.starts_with("Failed flows") && number_after(line, ": ") > 99.0),
-            "{text}"
+            rates.any(|rate| rate.parse().is_ok_and(|rate: f64| rate > 99.0)),
+            "{summary:#?}"
         );
     }
 }
@@ -589,7 +599,7 @@ fn reports_alert_masked_by_fault() {
 fn single_case_reports_objective() {
     let summary = run_summary(SMALL, "--minimize read.p99", 0);
     assert!(
-        summary.lines[0].starts_with("Read latency p99: "),
+        summary.lines[0].starts_with("Read latency p99 is "),
         "{summary:#?}"
     );
 }
@@ -619,8 +629,8 @@ fn small_sample_percentile_shows_no_difference() {
         fault.far = { what.replica-down.at = 'SYD', for = '5s' }"};
 
     for seed in 1..=5 {
-        let line = &run_summary(scenario, &format!("--seed {seed}"), 0).lines[1];
-        assert!(line.ends_with("(no clear difference)"), "{line}");
+        let line = &run_summary(scenario, &format!("--seed {seed}"), 0).lines[0];
+        assert!(line.ends_with("no phase is clearly worse"), "{line}");
     }
 }
 

@@ -66,9 +66,9 @@ fn large_comparison_fits_screen() {
     assert!(text.lines().count() <= 35, "{text}");
 
     // Variant 0 sorts first because the shortest TTL gives the lowest stale rate.
-    let first = text.lines().find(|line| line.starts_with("  system-with"));
+    let first = text.lines().find(|line| line.starts_with("system-with"));
     assert!(
-        first.unwrap().starts_with("  system-with-a-long-name-0 "),
+        first.unwrap().starts_with("system-with-a-long-name-0 "),
         "{text}"
     );
     assert_text(text, stored("terminal/many_variants"));
@@ -93,10 +93,7 @@ fn failures_come_before_stale_reads() {
     let dir = TestDir::empty().file("s.toml", format!("{SMALL}{fault}{variants}"));
     let text = dir.edgelag("run s.toml").run().exits(0).stdout();
 
-    assert!(
-        text.contains("Summary\n  With primary, writes are down"),
-        "{text}"
-    );
+    assert!(text.contains("\n\nWith primary, writes are down"), "{text}");
     assert_text(text, stored("terminal/two_variants"));
 }
 

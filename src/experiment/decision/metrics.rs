@@ -112,7 +112,7 @@ impl MissingReason {
 
     /// Returns true if the metric doesn't apply, so aggregation can skip the missing value. For
     /// example, staleness doesn't apply to a read-only namespace.
-    pub(super) fn is_inapplicable(self) -> bool {
+    pub fn is_inapplicable(self) -> bool {
         matches!(
             self,
             MissingReason::NotSimulated
@@ -271,13 +271,10 @@ impl<'a> CaseMetrics<'a> {
             parts.retain(|part| *part != Err(MissingReason::Untested(UntestedReason::Changes)));
         }
 
-        // A phase with no responses must not mask an alert in another phase.
-        if let Some(alert) = selector.metric.alert_level()
-            && parts
-                .iter()
-                .flatten()
-                .any(|value| value.value() >= alert.min_fraction())
-        {
+        // A phase with no responses must not mask failures in another phase.
+        let metric = selector.metric;
+        let mut values = parts.iter().flatten();
+        if metric.counts_failures() && values.any(|value| value.value() > metric.floor()) {
             parts.retain(|part| *part != Err(MissingReason::NoResponses));
         }
 

@@ -78,6 +78,16 @@ pub struct Downtime {
 }
 
 impl Downtime {
+    /// Estimates how many of the `requests` were held up by the outage.
+    ///
+    /// A request that starts less than [`STALL_TIME`] before the outage ends doesn't wait long enough
+    /// to count as stalled, so a 2.5 s election stalls only 60% of the writes that it holds up.
+    pub fn affected_requests(&self) -> f64 {
+        let visible_fraction = 1.0 - STALL_TIME.as_secs_f64() / self.seconds.value;
+        let stalled = self.stalled as f64 / visible_fraction.max(f64::EPSILON);
+        (self.failed as f64 + stalled).min(self.requests)
+    }
+
     /// Returns the confidence interval in seconds, or a zero-width interval at the point estimate
     /// if there is none.
     pub fn range(&self) -> (f64, f64) {

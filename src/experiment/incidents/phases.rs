@@ -101,16 +101,6 @@ impl Phases {
         (1..segments.len()).contains(&early.len()).then_some(early)
     }
 
-    /// Returns how long errors or backlog persist after a cold start, if that is the only incident.
-    pub(crate) fn cold_start_time(&self) -> Option<Duration> {
-        let ([episode], [aftermath]) = (self.grid.episodes(), &self.aftermaths[..]) else {
-            return None;
-        };
-        let is_cold_start = episode.is_step_change && !episode.has_permanent_fault;
-        Some(aftermath.error_time)
-            .filter(|&time| is_cold_start && Duration::ZERO < time && time < Duration::MAX)
-    }
-
     /// Returns the phase that represents normal operation in a case with incidents.
     pub(crate) fn normal(&self) -> Phase {
         let before = Phase::for_all(Stage::Before);

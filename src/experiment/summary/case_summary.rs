@@ -2,7 +2,7 @@
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use edgelag_base::{Duration, StationIx};
+use edgelag_base::StationIx;
 use edgelag_model::case::{ClientGroup, MetricKey, MetricName, Phase, UnmodeledQueue};
 use edgelag_model::station::ServiceKind;
 use edgelag_plan::guarantees::{rules_out, rules_out_failures};
@@ -40,9 +40,6 @@ pub struct CaseSummary {
     pub(crate) skipped_time: SkippedTime,
     /// Downtime per namespace and incident.
     pub outages: Vec<Outage>,
-    /// How long errors or a backlog persist after a cold start. `None` if they never appear, they
-    /// never clear, or the case has other episodes.
-    pub cold_start_time: Option<Duration>,
     pub(crate) overload: Option<Overload>,
     /// The time that the trials lacked.
     pub(crate) shortfall: Shortfall,
@@ -187,7 +184,6 @@ impl CaseSummary {
             outages,
             observed_faults: observed_faults(trials),
             unseen_stalls: unseen_stalls(trials),
-            cold_start_time: phases.cold_start_time(),
             assumed_servers: busy_assumed_servers(trials.case, &rows, overload.as_ref()),
             overload,
             shortfall,

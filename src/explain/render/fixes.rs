@@ -73,7 +73,7 @@ pub struct RejectedFix {
 impl FixComparison {
     /// Renders the summary and the flags that apply the fixes. Callers must not rewrap the output.
     pub fn to_text(&self) -> String {
-        let mut text = self.summary.results_to_text(TITLE);
+        let mut text = format!("{TITLE}\n{}", self.summary.results_to_text());
 
         text.push('\n');
         for fix in self.suggested_fixes() {

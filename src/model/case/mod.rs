@@ -58,8 +58,8 @@ pub use flow::{Flow, FlowFailure, FlowSession, FlowStep, Item, ItemKey, Requirem
 pub use groups::GroupLayout;
 pub use incidents::{Incident, IncidentKind, IncidentTiming, Phase, Stage, UnknownPhase};
 pub use metrics::{
-    Aggregation, AlertLevel, EACH_LOCATION, IndependenceUnit, METRICS, MetricDefinition, MetricKey,
-    MetricName, OpLabel, Polarity, Prerequisite, Stat, TestedBy, TimeCoverage, Unit, WRITE_KINDS,
+    Aggregation, EACH_LOCATION, IndependenceUnit, METRICS, MetricDefinition, MetricKey, MetricName,
+    OpLabel, Polarity, Prerequisite, Severity, Stat, TestedBy, TimeCoverage, Unit, WRITE_KINDS,
 };
 pub use namespace::{
     AdjustableSetting, CacheGroup, Namespace, SystemLimits, UpperTier, Visibility,

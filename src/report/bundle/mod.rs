@@ -121,10 +121,9 @@ impl<'a> Bundle<'a> {
         Visuals::new(&self.decided_run(decision))
     }
 
-    /// Builds the visuals with a fixed set of metric tiles for a single-case run, so the layout
-    /// stays stable between runs.
-    pub fn builder_visuals(&self, decision: &Decision) -> Visuals {
-        Visuals::with_fixed_tiles(&self.decided_run(decision))
+    /// Builds the visuals for an interactive page, which adds metric tiles to a single-case run.
+    pub fn interactive_visuals(&self, decision: &Decision) -> Visuals {
+        Visuals::with_tiles(&self.decided_run(decision))
     }
 
     /// Builds a bar table comparing candidate fixes, one per case. Returns `None` if there are no

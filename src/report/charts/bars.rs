@@ -44,7 +44,7 @@ impl Draw for Bars {
         let names = bars.iter().flat_map(Bar::name_lines);
         let left = names.map(|label| label.width()).max().unwrap_or(0) + GAP;
         let values = bars.iter().flat_map(Bar::value_lines);
-        let right = WIDTH - values.map(|label| label.width()).max().unwrap_or(0) - GAP;
+        let right = canvas.width - values.map(|label| label.width()).max().unwrap_or(0) - GAP;
 
         let scale = self.scale();
         let x = |number: f64| scale.map(&number, (left, right));
@@ -115,7 +115,7 @@ impl Bar {
                 .draw(&PathElement::new(whisker, stroke(INK, 1.5)))?;
             end = end.max(x(high));
         }
-        let row = Rect::between((0, top), (WIDTH, top + self.height()));
+        let row = Rect::between((0, top), (canvas.width, top + self.height()));
         canvas.tooltip(row, format!("{}: {}", self.name, value.with_interval()));
 
         for (left, lines) in [(0, self.name_lines()), (end + GAP - PX, self.value_lines())] {

@@ -60,10 +60,10 @@ impl Draw for Fit {
     fn draw<B: DrawingBackend>(&self, canvas: &mut Canvas<B>) -> DrawResult<B> {
         draw_legend(canvas)?;
 
-        let column = self.bar_column();
+        let column = self.bar_column(canvas.width);
         let mut top = LEGEND_ROW;
         for block in self.visible_pairs().chunk_by(|a, b| a.block == b.block) {
-            let rule = [(0, top), (WIDTH, top + PX)];
+            let rule = [(0, top), (canvas.width, top + PX)];
             canvas
                 .area
                 .draw(&Rectangle::new(rule, MUTED.mix(0.2).filled()))?;
@@ -94,7 +94,7 @@ impl Fit {
         Font::regular(MUTED).wrap(&self.footnote, WIDTH, MAX_FOOTNOTE_LINES)
     }
 
-    fn bar_column(&self) -> BarColumn {
+    fn bar_column(&self, width: i32) -> BarColumn {
         let names = self.visible_pairs().iter().flat_map(Pair::name_labels);
         let values = self
             .visible_pairs()
@@ -104,7 +104,7 @@ impl Fit {
 
         BarColumn {
             left: names.map(|label| label.width()).max().unwrap_or(0) + GAP,
-            right: WIDTH - values.map(|label| label.width()).max().unwrap_or(0) - GAP,
+            right: width - values.map(|label| label.width()).max().unwrap_or(0) - GAP,
         }
     }
 }
@@ -159,7 +159,10 @@ impl Pair {
             self.measured.with_interval(),
             self.predicted.with_interval()
         );
-        canvas.tooltip(Rect::between((0, top), (WIDTH, top + PAIR_ROW)), text);
+        canvas.tooltip(
+            Rect::between((0, top), (canvas.width, top + PAIR_ROW)),
+            text,
+        );
         Ok(())
     }
 }

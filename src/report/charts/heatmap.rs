@@ -52,14 +52,14 @@ struct GridLayout {
 }
 
 impl Draw for Heatmap {
-    fn height(&self, _width: i32) -> i32 {
-        let layout = self.layout();
+    fn height(&self, width: i32) -> i32 {
+        let layout = self.layout(width);
         let block_height = layout.header_height + rows(self.rows().len(), layout.row_height);
         rows(layout.columns.len().max(1), block_height)
     }
 
     fn draw<B: DrawingBackend>(&self, canvas: &mut Canvas<B>) -> DrawResult<B> {
-        let layout = self.layout();
+        let layout = self.layout(canvas.width);
         let numbers = self.cells().filter_map(|cell| cell.value.as_ref()?.number);
         let (lowest, highest) = numbers.minmax().into_option().unwrap_or_default();
         let frame = |column: usize, top: i32, height: i32| {
@@ -107,7 +107,7 @@ impl Heatmap {
             .flat_map(|row| at_most(MAX_SIDE, row))
     }
 
-    fn layout(&self) -> GridLayout {
+    fn layout(&self, width: i32) -> GridLayout {
         let names = self.rows().iter().flat_map(|name| row_name(name));
         let left = names.map(|label| label.width()).max().unwrap_or(0);
         let columns = at_most(MAX_SIDE, &self.columns);
@@ -119,11 +119,11 @@ impl Heatmap {
             text.split(' ')
                 .map(move |word| font.fit(word, WIDTH / 3).width())
         });
-        let max_columns = (WIDTH - left) / (widths.max().unwrap_or(0) + GAP + 2 * PADDING);
+        let max_columns = (width - left) / (widths.max().unwrap_or(0) + GAP + 2 * PADDING);
 
         let block_count = columns.len().div_ceil(max_columns as usize).max(1);
         let per_block = columns.len().div_ceil(block_count).max(1);
-        let cell_width = (WIDTH - left) / rows(per_block, 1);
+        let cell_width = (width - left) / rows(per_block, 1);
 
         let header_lines = columns
             .iter()

@@ -257,8 +257,10 @@ impl Lines {
         for band in at_most(MAX_BANDS, &facet.bands) {
             canvas.fill(region(canvas, band), Tone::Neutral.color().mix(0.15))?;
         }
+        // Only a timeline has incidents, and other charts need the room for their own labels.
         let names = facet
             .first_bands()
+            .filter(|_| self.x == Domain::SecondsOfTrial)
             .map(|band| (band.name.as_str(), region(canvas, band)));
         let names = names.collect_vec();
         let name_boxes = self.name_bands(canvas, &names)?;
@@ -334,7 +336,7 @@ impl Lines {
                 continue;
             };
             for end in &mut free_until[..=row] {
-                *end = left - 2 * GAP;
+                *end = (*end).min(left - 2 * GAP);
             }
 
             let top = region.top - rows(row + 1, LINE_HEIGHT);

@@ -33,7 +33,7 @@ use canvas::{Canvas, Draw, DrawResult};
 use document::Heading;
 pub(crate) use document::style_sheet;
 pub use style::Tone;
-use style::{WIDE, WIDTH};
+use style::{HALF, WIDE, WIDTH};
 
 /// Continent outlines, as JSON rings of `[longitude, latitude]` points in tenths of a degree.
 ///
@@ -65,6 +65,14 @@ pub enum Plot {
     TradeOff(trade_off::TradeOff),
     Fit(fit::Fit),
     Story(narrative::NarrativeChart),
+}
+
+/// The room that a chart has on a desktop page.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Size {
+    /// One of two columns.
+    Half,
+    Wide,
 }
 
 /// The input for one bar in a bar chart.
@@ -127,14 +135,16 @@ impl Chart {
         document::element(self.heading(), &self.plot, WIDTH)
     }
 
-    /// Renders an inline `svg` element at about twice the normal width. Returns `None` if the chart
-    /// has no wide layout.
-    pub(crate) fn to_wide_element(&self) -> Option<String> {
-        self.is_wide()
-            .then(|| document::element(self.heading(), &self.plot, WIDE))
+    /// Renders like [`Chart::to_element`], but for a desktop screen.
+    pub(crate) fn to_desktop_element(&self, size: Size) -> String {
+        let width = match size {
+            Size::Half => HALF,
+            Size::Wide => WIDE,
+        };
+        document::element(self.heading(), &self.plot, width)
     }
 
-    pub(crate) fn is_wide(&self) -> bool {
+    fn is_wide(&self) -> bool {
         match &self.plot {
             Plot::Map(_) | Plot::Story(_) | Plot::Table(_) => true,
             Plot::Lines(lines) => lines.x == lines::Domain::SecondsOfTrial,

@@ -13,6 +13,8 @@ pub(super) const PX: i32 = 10;
 pub(super) const WIDTH: i32 = 440 * PX;
 /// The width for wide charts, such as maps and small multiples, on large screens.
 pub(super) const WIDE: i32 = 860 * PX;
+/// The width of a chart that fills half of a desktop page.
+pub(super) const HALF: i32 = 680 * PX;
 
 pub(super) const PAPER: RGBColor = RGBColor(0xff, 0xff, 0xff);
 pub(super) const INK: RGBColor = RGBColor(0x1f, 0x23, 0x28);
@@ -80,8 +82,7 @@ impl Tone {
                 name: MetricName::Staleness,
                 ..
             } => Tone::Old,
-            MetricKey::UTILIZATION => Tone::Neutral,
-            _ if metric.alert_level().is_some() => Tone::Failed,
+            _ if metric.counts_failures() => Tone::Failed,
             _ => Tone::Neutral,
         }
     }

@@ -68,7 +68,7 @@ impl Draw for TradeOff {
             items: Vec::new(),
             bounds: Rect {
                 top: LINE_HEIGHT + PX,
-                right: WIDTH,
+                right: canvas.width,
                 ..frame
             },
             soft_obstacles: Vec::new(),
@@ -92,7 +92,7 @@ impl Draw for TradeOff {
         let unlabeled = cases.len() - callouts.draw(canvas)?;
         if unlabeled > 0 {
             let count = Font::regular(MUTED).fit(&format!("{unlabeled} unlabeled"), WIDTH * 3 / 10);
-            canvas.write((WIDTH, LINE_HEIGHT / 2), HPos::Right, &count)?;
+            canvas.write((canvas.width, LINE_HEIGHT / 2), HPos::Right, &count)?;
         }
         self.label_limits(canvas, &panel, frame)
     }

@@ -4,9 +4,9 @@ use maud::{Markup, html};
 use serde::Deserialize;
 
 use super::gallery::inline_svg;
-use super::tables::{IntervalDisplay, split_wide_tables, table};
+use super::tables::{IntervalDisplay, needs_full_width, split_wide_tables, table};
 use crate::TABLES;
-use crate::charts::{Chart, Plot};
+use crate::charts::{Chart, Plot, Size};
 use crate::summary::visuals::Visuals;
 use crate::summary::{RunSummary, SummaryTable};
 
@@ -29,7 +29,7 @@ pub(super) fn results(summary: &RunSummary, visuals: &Visuals) -> Markup {
         .any(|chart| matches!(chart.plot, Plot::Heatmap(_)));
     html! {
         @if !summary.tables.is_empty() {
-            details #table open[!has_heatmaps] {
+            details #table .wide[has_heatmaps || summary.tables.iter().any(needs_full_width)] open[!has_heatmaps] {
                 summary { "Results" }
                 div .blocks {
                     @for block in &split_wide_tables(&summary.tables) { (table(block, IntervalDisplay::InTooltips)) }
@@ -45,7 +45,7 @@ pub(super) fn chart(chart: &Chart) -> Markup {
         details {
             summary { (chart.title) }
             p .subtitle dir="auto" { (chart.subtitle) }
-            (inline_svg(chart))
+            (inline_svg(chart, Size::Wide))
         }
     }
 }

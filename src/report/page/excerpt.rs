@@ -29,7 +29,7 @@ impl Excerpt {
         let details = html! {
             (overview::impacts_and_paths(visuals))
             (gallery::gallery(charts))
-            (overview::setup(&summary.setup, warnings))
+            (overview::setup(summary.setup.iter().chain([&summary.trials]), warnings))
             (details::results(summary, visuals))
             (details::by_location(visuals.by_location.as_ref()))
         };

@@ -16,10 +16,10 @@ use maud::{DOCTYPE, Markup, html};
 use serde::Deserialize;
 use thiserror::Error;
 
-use crate::charts::{self, Chart, Plot};
+use crate::charts::{self, Chart, Plot, Size};
 use crate::contents::ResultFile;
 use crate::part::ReportPart;
-use crate::summary::visuals::{CHART_NAMES, LeadVisual, Visuals};
+use crate::summary::visuals::{CHART_NAMES, Visuals};
 use crate::summary::{RunSummary, SetupLine, SummaryTable, with_nbsp};
 use crate::text::grid::shorten;
 use details::VariantText;
@@ -130,28 +130,6 @@ impl PageContent {
         shorten(name, MAX_HEADER_CHARS)
     }
 
-    /// Returns the summary lines. For a `why`-only report, returns the cause and the best fix
-    /// instead.
-    fn summary_lines(&self) -> Vec<String> {
-        if let Some(summary) = &self.summary {
-            return summary.lines.clone();
-        }
-
-        let cause = self
-            .parts
-            .first()
-            .and_then(|narrative| match narrative.chart {
-                Some(_) => Some(&narrative.title),
-                None => narrative.lines.first(),
-            });
-        let fixes = self.parts.iter().skip(1).find(|part| part.table.is_some());
-        cause
-            .into_iter()
-            .chain(fixes.and_then(|fixes| fixes.lines.first()))
-            .cloned()
-            .collect()
-    }
-
     fn main(&self) -> Markup {
         let question = shorten(&self.question, MAX_HEADER_CHARS);
         let accuracy = self
@@ -172,7 +150,7 @@ impl PageContent {
                     p .brand { "Simulated by " b { "edgelag" } }
                     h1 dir="auto" { (self.name()) }
                     @if !question.is_empty() { p .question dir="auto" { (with_nbsp(&question)) } }
-                    (overview::summary_lines(&self.summary_lines()))
+                    @if let Some(summary) = &self.summary { (overview::summary_lines(&summary.lines)) }
                 }
                 (self.evidence())
                 div .folds {
@@ -195,53 +173,38 @@ impl PageContent {
         }
     }
 
-    /// Returns the initially collapsed or expanded charts, per `is_collapsed`. Excludes the lead
-    /// charts at the top of the report.
+    /// Returns the initially collapsed or expanded charts, per `is_collapsed`. Excludes the lead chart
+    /// at the top of the report.
     fn secondary_charts(&self, is_collapsed: bool) -> impl Iterator<Item = &Chart> {
-        let lead = self.illustrations.lead_charts();
-        gallery::drawn_charts(&self.illustrations).filter(move |chart| {
-            !lead.contains(chart) && self.illustrations.is_collapsed(chart) == is_collapsed
+        let lead = self.illustrations.lead_chart();
+        gallery::drawn_charts(&self.illustrations).filter(move |&chart| {
+            lead != Some(chart) && self.illustrations.is_collapsed(chart) == is_collapsed
         })
     }
 
-    /// Renders the content between the summary and the collapsible sections, with the main result
-    /// first.
+    /// Renders the content between the headline and the collapsible sections. It opens with the chart
+    /// that answers the scenario's question, and the table.
     fn evidence(&self) -> Markup {
         let visuals = &self.illustrations;
-        let setup_lines = self
-            .summary
-            .as_ref()
-            .map_or(&self.setup, |summary| &summary.setup);
-
-        let setup = overview::setup(setup_lines, &self.warnings);
-        let lead = gallery::gallery(visuals.lead_charts().into_iter());
         let parts = html! { @for section in &self.parts { (part(section)) } };
-        let results = html! {
-            @if let Some(summary) = &self.summary { (details::results(summary, visuals)) }
+        let lead = html! {
+            @if let Some(chart) = visuals.lead_chart() { (gallery::figure(chart, Size::Half)) }
         };
-        let details = html! {
-            (overview::tiles(&visuals.tiles))
-            (overview::impacts_and_paths(visuals))
-        };
-        let others = gallery::gallery(self.secondary_charts(false));
 
+        let Some(summary) = &self.summary else {
+            // A `why`-only report has no run results, so it leads with the explanation.
+            let setup = overview::setup(self.setup.iter(), &self.warnings);
+            return html! { (parts) div .overview { (lead) (setup) } };
+        };
         html! {
-            @match visuals.lead {
-                // A `why`-only report has no run results, so it leads with the explanation.
-                _ if self.summary.is_none() => { (parts) div .overview { div .answer { (lead) } (setup) } }
-                LeadVisual::Map => {
-                    div .overview { div .answer { (overview::map(visuals)) } (setup) }
-                    (details) (parts) (others) (results)
-                }
-                LeadVisual::Story | LeadVisual::Timeline | LeadVisual::Capacity => {
-                    div .overview { div .answer { (lead) } (setup) }
-                    (parts)
-                    @if visuals.lead == LeadVisual::Capacity { (results) (others) (details) }
-                    @else { (details) (others) (results) }
-                }
-                LeadVisual::Sweep => { div .answer { (lead) } (results) (setup) (details) (parts) (others) }
-                LeadVisual::Table => { div .answer { (results) } (setup) (details) (parts) (others) }
+            div .overview {
+                (lead)
+                (details::results(summary, visuals))
+                (overview::setup(summary.setup.iter().chain([&summary.trials]), &self.warnings))
             }
+            (parts)
+            (overview::impacts_and_paths(visuals))
+            (gallery::gallery(self.secondary_charts(false)))
         }
     }
 }
@@ -254,7 +217,7 @@ fn part(part: &ReportPart) -> Markup {
     if let Some(chart) = &part.chart
         && chart.title == part.title
     {
-        return gallery::figure(chart);
+        return gallery::figure(chart, Size::Wide);
     }
 
     if let Some(chart) = &part.chart
@@ -263,7 +226,7 @@ fn part(part: &ReportPart) -> Markup {
         return html! {
             section .fixes {
                 (heading(&part.title, &chart.subtitle))
-                (gallery::inline_svg(chart))
+                (gallery::inline_svg(chart, Size::Wide))
                 @for line in &part.lines { p dir="auto" { (with_code(line)) } }
             }
         };
@@ -271,7 +234,7 @@ fn part(part: &ReportPart) -> Markup {
 
     html! {
         div .part {
-            @if let Some(chart) = &part.chart { (gallery::figure(chart)) }
+            @if let Some(chart) = &part.chart { (gallery::figure(chart, Size::Half)) }
             section {
                 (heading(&part.title, ""))
                 @for line in &part.lines { p dir="auto" { (with_code(line)) } }

@@ -7,9 +7,11 @@ use super::impact::impact;
 use super::prose::with_code;
 use super::tables::mark_class;
 use crate::charts::Plot;
+use crate::charts::Size;
 use crate::charts::values::LabeledValue;
 use crate::summary::visuals::Visuals;
-use crate::summary::visuals::single_run::{PathNode, RequestPath, Tile, Trend};
+use crate::summary::visuals::interactive::{Tile, Trend};
+use crate::summary::visuals::single_run::{PathNode, RequestPath};
 use crate::summary::{SetupLine, with_nbsp};
 use crate::text::format::capitalized;
 
@@ -27,14 +29,14 @@ pub(super) fn map(visuals: &Visuals) -> Markup {
         @if let Some(map) = map {
             figure {
                 figcaption .subtitle dir="auto" { (with_nbsp(&map.subtitle)) }
-                (inline_svg(map))
+                (inline_svg(map, Size::Wide))
             }
         }
     }
 }
 
 /// Renders the setup section, followed by the scenario's `warnings`.
-pub(super) fn setup(lines: &[SetupLine], warnings: &[String]) -> Markup {
+pub(super) fn setup<'a>(lines: impl Iterator<Item = &'a SetupLine>, warnings: &[String]) -> Markup {
     html! {
         section .setup {
             h2 { "Setup" }

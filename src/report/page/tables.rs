@@ -8,11 +8,11 @@ use unicode_width::UnicodeWidthStr;
 
 use crate::charts::table::Gauge;
 use crate::summary::{SummaryTable, TableCell, TableColumn, TableRow, VerdictMark, with_nbsp};
-use crate::text::format::capitalized;
 use crate::text::grid::Grid;
 
 /// The maximum number of columns that fit on a desktop screen.
 const MAX_COLUMNS: usize = 8;
+const HALF_PAGE_COLUMNS: usize = 6;
 /// The maximum number of value columns that fit on a phone without wrapping.
 const PHONE_COLUMNS: usize = 5;
 
@@ -36,20 +36,30 @@ pub(super) fn split_wide_tables(tables: &[SummaryTable]) -> Vec<SummaryTable> {
 
 pub(super) fn table(table: &SummaryTable, intervals: IntervalDisplay) -> Markup {
     let has_case_rows = table.has_cases_as_rows;
-    let has_thresholds = table
-        .columns
-        .iter()
-        .any(|column| !column.threshold.is_empty());
+    let has_thresholds = table.columns.iter().any(|column| !column.note.is_empty());
 
     html! {
         table .cases[has_case_rows] .metrics[!has_case_rows] .has-thresholds[has_thresholds]
             .stacked[!is_narrow(table)] .crowded[is_crowded(table)]
         {
             @if has_case_rows { colgroup { col width=(name_column_width(table)); } }
-            thead { (period_header(&table.columns)) (headings(table)) }
-            tbody { @for case in &table.rows { (row(case, table, intervals)) } }
+            thead { (headings(table)) }
+            @for rows in table.groups() {
+                @let group = &rows[0].group;
+                tbody .group[!group.is_empty()] {
+                    @if !group.is_empty() {
+                        tr .title { th scope="rowgroup" colspan=(table.columns.len() + 1) { (group) } }
+                    }
+                    @for case in rows { (row(case, table, intervals)) }
+                }
+            }
         }
     }
+}
+
+/// Returns `true` if the table doesn't fit beside a chart on a desktop screen.
+pub(super) fn needs_full_width(table: &SummaryTable) -> bool {
+    table.has_cases_as_rows || table.columns.len() > HALF_PAGE_COLUMNS
 }
 
 /// Returns `true` if the table fits on a phone without the stacked layout.
@@ -73,21 +83,6 @@ fn name_column_width(table: &SummaryTable) -> usize {
     (longest.unwrap_or(0) * 8 + 36).clamp(110, 260)
 }
 
-/// Renders a header row that groups adjacent columns by time period, such as `during the fault`.
-/// Renders nothing if no column has a period.
-fn period_header(columns: &[TableColumn]) -> Markup {
-    html! {
-        @if columns.iter().any(|column| !column.period.is_empty()) {
-            tr .periods {
-                td {}
-                @for group in columns.chunk_by(|a, b| a.period == b.period) {
-                    th colspan=(group.len()) { span { (capitalized(&group[0].period)) } }
-                }
-            }
-        }
-    }
-}
-
 fn headings(table: &SummaryTable) -> Markup {
     // "staleness", the longest word in a metric label, needs a soft hyphen to fit on a phone. Add
     // it only when the columns are metrics, since other headings may be user-defined names.
@@ -95,7 +90,7 @@ fn headings(table: &SummaryTable) -> Markup {
         if table.has_cases_as_rows {
             column.heading.replace("staleness", "stale\u{ad}ness")
         } else {
-            column.heading.clone()
+            column.marked_heading()
         }
     };
 
@@ -103,10 +98,9 @@ fn headings(table: &SummaryTable) -> Markup {
         tr .headings {
             td { (with_nbsp(&table.corner)) }
             @for column in &table.columns {
-                th scope="col" .words[column.is_text] {
+                th scope="col" .words[column.is_text] .best[column.mark == Some(VerdictMark::Best)] {
                     (text(column))
-                    @if !column.period.is_empty() { small .period { (column.period) } }
-                    @if !column.threshold.is_empty() { small { (with_nbsp(&column.threshold)) } }
+                    @if !column.note.is_empty() { small { (with_nbsp(&column.note)) } }
                 }
             }
         }
@@ -116,9 +110,9 @@ fn headings(table: &SummaryTable) -> Markup {
 fn row(row: &TableRow, table: &SummaryTable, intervals: IntervalDisplay) -> Markup {
     html! {
         tr class=[row.mark.map(mark_class)] {
-            th scope="row" {
+            th scope="row" .derived[row.name.starts_with(' ')] {
                 @if let Some(mark) = row.mark { span .mark { (mark.symbol()) } " " }
-                bdi { (with_nbsp(&row.name)) }
+                bdi { (with_nbsp(row.name.trim_start())) }
             }
             @for (value, column) in row.cells.iter().zip(&table.columns) {
                 (cell(value, column, intervals))

@@ -5,7 +5,8 @@ use maud::{Markup, PreEscaped, html};
 use edgelag_experiment::{Assessment, Check, Status};
 use edgelag_scenario::text::escape;
 
-use super::verdict::{describe_check, obstacle};
+use super::headline::Writer;
+use super::matrix::MetricMatrix;
 use super::{DecidedRun, RunSummary, Verbosity};
 
 /// A JUnit `<testcase>` element.
@@ -23,6 +24,9 @@ struct TestCase {
 /// Inconclusive thresholds and unfinished trials are reported as errors.
 pub(crate) fn junit(run: &DecidedRun) -> String {
     let name = run.name;
+    let matrix = MetricMatrix::new(run, Verbosity::Normal);
+    let mut writer = Writer::new(run, &matrix);
+
     let mut tests = Vec::new();
     for (case, candidate) in run.decision.candidates.iter().enumerate() {
         let assessment = &candidate.assessment;
@@ -34,7 +38,7 @@ pub(crate) fn junit(run: &DecidedRun) -> String {
             assessment
                 .checks
                 .iter()
-                .map(|check| TestCase::from_check(run, case, check)),
+                .map(|check| TestCase::from_check(&mut writer, case, check)),
         );
         if assessment.checks.is_empty()
             && assessment.is_ruled_out()
@@ -44,7 +48,7 @@ pub(crate) fn junit(run: &DecidedRun) -> String {
                 class: class_name(name, assessment),
                 name: "limits of the system".to_owned(),
                 status: Status::Fail,
-                message: obstacle(run, case).unwrap_or_default(),
+                message: writer.obstacle(case).unwrap_or_default(),
             });
         }
     }
@@ -108,12 +112,13 @@ fn determines_verdict(run: &DecidedRun, case: usize) -> bool {
 }
 
 impl TestCase {
-    fn from_check(run: &DecidedRun, case: usize, check: &Check) -> TestCase {
+    fn from_check(writer: &mut Writer, case: usize, check: &Check) -> TestCase {
+        let run = writer.run;
         let assessment = &run.candidate(case).assessment;
         let threshold = &check.threshold;
         let rejection_reason = assessment
             .is_ruled_out()
-            .then(|| obstacle(run, case))
+            .then(|| writer.obstacle(case))
             .flatten();
 
         TestCase {
@@ -124,7 +129,7 @@ impl TestCase {
                 threshold.selector.metric.label()
             )),
             status: assessment.status_for(check),
-            message: rejection_reason.unwrap_or_else(|| describe_check(run, case, check)),
+            message: rejection_reason.unwrap_or_else(|| writer.describe_check(case, check)),
         }
     }
 

@@ -5,21 +5,28 @@ use itertools::Itertools;
 use edgelag_experiment::{Candidate, Decision, MainCause, MetricValue, digits_to_distinguish};
 use edgelag_model::case::{
     Case, IncidentKind, LocationFilter, MetricKey, MetricName, MetricSelector, Phase, Polarity,
-    Stage, TimeCoverage, TimeFilter, Unit,
+    Stage, TimeFilter, Unit,
 };
 use edgelag_scenario::text::escape;
 use edgelag_sim::oracle::Cause;
 
 use super::DecidedRun;
+use super::derived::Derived;
 use super::matrix::Cell;
 use crate::text::grid::shorten;
 use crate::text::numbers::{
-    UNCERTAIN, format_metric_value, interval_with_digits, is_uncertain, missing_text, range,
+    UNCERTAIN, amount_with_digits, format_metric_value, interval_with_digits, is_uncertain,
+    missing_text, range,
 };
 
 /// The length limit for namespace, flow, location, and fault names. Longer names are truncated in
 /// the middle.
 const MAX_NAME_CHARS: usize = 24;
+
+/// The value of an event that the design rules out.
+pub(super) const NEVER: &str = "never";
+/// The value of an event that the trials didn't observe.
+pub(super) const NONE_SEEN: &str = "0";
 
 /// The incidents that divide a run's cases into phases.
 pub(super) struct Incidents {
@@ -186,25 +193,23 @@ impl DecidedRun<'_> {
     }
 
     /// Formats a value with its unit and enough precision to distinguish it from the metric's
-    /// thresholds. A guaranteed zero prints as `never`. A merely observed zero prints as
-    /// `none seen` if the metric tracks adverse events, such as stale reads.
+    /// thresholds. If the metric counts adverse events, such as stale reads, a guaranteed zero prints as
+    /// [`NEVER`] and a merely observed one as [`NONE_SEEN`].
     pub(super) fn value_text(&self, metric: MetricKey, value: &MetricValue) -> String {
-        let counts_events = (metric.unit() == Unit::Fraction
-            || metric.coverage() == TimeCoverage::Incident)
-            && metric.polarity() == Polarity::Lower
-            && !matches!(metric.name, MetricName::Utilization | MetricName::Recovery);
-        if value.value() == 0.0 && value.is_guaranteed {
-            return "never".to_owned();
+        if value.value() > 0.0 || value.is_lower_bound || !counts_events(metric) {
+            self.number_text(metric, value)
+        } else if !value.is_guaranteed {
+            NONE_SEEN.to_owned()
+        } else if metric.unit() == Unit::Seconds {
+            self.number_text(metric, value)
+        } else {
+            NEVER.to_owned()
         }
-        if value.value() == 0.0 && (counts_events || metric == MetricKey::MAX_STALENESS) {
-            return "none seen".to_owned();
-        }
-        self.number_text(metric, value)
     }
 
     /// Formats a value numerically even if it is zero, for sentences where "never" wouldn't fit.
     pub(super) fn number_text(&self, metric: MetricKey, value: &MetricValue) -> String {
-        format_metric_value(metric, value, self.extra_digits(metric, value))
+        format_metric_value(metric, value, self.extra_digits(metric, value.value()))
     }
 
     /// Formats a value for display without its confidence interval, adding an uncertainty marker if
@@ -221,16 +226,16 @@ impl DecidedRun<'_> {
     /// Formats a value's confidence interval at the same precision as [`DecidedRun::value_text`].
     /// Returns an empty string if there is no useful interval to show.
     pub(super) fn interval_text(&self, metric: MetricKey, value: &MetricValue) -> String {
-        interval_with_digits(metric, value, self.extra_digits(metric, value))
+        interval_with_digits(metric, value, self.extra_digits(metric, value.value()))
     }
 
-    fn extra_digits(&self, metric: MetricKey, value: &MetricValue) -> u8 {
+    fn extra_digits(&self, metric: MetricKey, number: f64) -> u8 {
         let thresholds = self
             .thresholds
             .iter()
             .filter(|threshold| threshold.selector.metric == metric);
-        let digits = thresholds
-            .map(|threshold| digits_to_distinguish(metric, value.value(), threshold.limit));
+        let digits =
+            thresholds.map(|threshold| digits_to_distinguish(metric, number, threshold.limit));
         digits.max().unwrap_or(0)
     }
 
@@ -247,7 +252,7 @@ impl DecidedRun<'_> {
         let Some((low, high)) = extremes.into_option() else {
             return String::new();
         };
-        if low.value() == 0.0 && high.value() == 0.0 {
+        if high.value() == 0.0 {
             return self.value_text(metric, high);
         }
         range(
@@ -264,14 +269,50 @@ impl DecidedRun<'_> {
         }
     }
 
-    /// Returns a label for the dominant staleness or failure cause behind a metric in `case`, if
-    /// any.
-    pub(super) fn cause(&self, case: usize, selector: &MetricSelector) -> Option<&'static str> {
-        Some(match self.candidate(case).main_cause(selector)? {
+    /// Formats the range of values that leaves a threshold undecided, such as `79.2–80.6%` or `≤ 18 s`.
+    /// Returns `None` if the value has no such range.
+    pub(super) fn undecided_range(&self, metric: MetricKey, value: &MetricValue) -> Option<String> {
+        let (low, high) = value.estimate.interval?;
+        let digits = [low, value.value(), high].map(|number| self.extra_digits(metric, number));
+        let digits = digits.into_iter().max()?;
+        let [low, high_text] = [low, high].map(|bound| amount_with_digits(metric, bound, digits));
+        if high.is_infinite() {
+            None
+        } else if metric.is_maximum() || value.is_lower_bound {
+            Some(format!("≤ {high_text}"))
+        } else {
+            Some(range(&low, &high_text))
+        }
+    }
+
+    /// Returns the dominant cause behind a metric's `value` in `case`, if there is one.
+    pub(super) fn cause(
+        &self,
+        case: usize,
+        selector: &MetricSelector,
+        value: &MetricValue,
+    ) -> Option<String> {
+        let candidate = self.candidate(case);
+        if selector.metric == MetricKey::UTILIZATION {
+            let load = Derived::HottestKey.value(candidate, selector.metric, value)?;
+            let load = self.number_text(selector.metric, &load);
+            return Some(format!("a hot key, which fills {load} of one machine"));
+        }
+
+        let label = match candidate.main_cause(selector)? {
             MainCause::Stale(cause) => cause_label(cause),
             MainCause::Failure(cause) => cause.label(),
-        })
+        };
+        Some(label.to_owned())
     }
+}
+
+/// Returns true if the metric measures something that a run may or may not observe, such as errors.
+pub(super) fn counts_events(metric: MetricKey) -> bool {
+    let is_rate = metric.unit() == Unit::Fraction && metric.polarity() == Polarity::Lower;
+    metric.counts_failures()
+        || metric == MetricKey::MAX_STALENESS
+        || is_rate && metric.name != MetricName::Utilization
 }
 
 pub(super) fn short_name(name: &str) -> String {

@@ -2,12 +2,13 @@
 
 use comfy_table::presets::NOTHING;
 use comfy_table::{CellAlignment, Table};
+use itertools::Itertools;
 
 use edgelag_base::words::pluralize;
 use edgelag_experiment::{CaseMetrics, CaseSummary, CaseTrials, summarize_overall};
-use edgelag_model::case::MetricKey;
 use edgelag_scenario::text::escape;
 
+use super::rows::{DEFAULT_METRICS, applies};
 use crate::text::numbers::{format_metric_value, interval};
 
 /// Renders a metrics table from the trials finished so far, using at most `max_lines` lines.
@@ -40,14 +41,26 @@ pub fn live_metrics(cases: &[CaseTrials], max_lines: usize) -> String {
     }
 }
 
-/// Builds one row per available default metric. Only the first row carries the case title.
+/// Builds the rows that the summary's table will have, starting with those that the scenario asks
+/// about. Only the first row carries the case title.
 fn rows(case: &CaseTrials, summary: &CaseSummary) -> Vec<[String; 4]> {
     let metrics = CaseMetrics::new(case.case, summary);
     let mut title = title(case);
 
+    let thresholds = case.case.thresholds.iter().map(|it| &it.selector);
+    let requested = thresholds.chain(&case.case.featured_metrics).cloned();
+    let defaults = DEFAULT_METRICS.into_iter().filter(|&metric| {
+        let value = metrics.get(metric);
+        value.is_ok_and(|value| applies(&[case.case], metric, &[&value]))
+    });
+
     let mut rows = Vec::new();
-    for metric in MetricKey::DEFAULTS {
-        if let Ok(value) = metrics.get(metric) {
+    for selector in requested.chain(defaults.map(Into::into)).unique() {
+        let metric = selector.metric;
+        // The labels name no namespace, location, or phase, so only unfiltered values fit them.
+        if selector == metric.into()
+            && let Ok(value) = metrics.get(metric)
+        {
             rows.push([
                 std::mem::take(&mut title),
                 metric.label(),

@@ -9,10 +9,9 @@ use crate::text::grid::escape_markdown;
 impl RunSummary {
     /// Renders the summary as Markdown, listing the scenario's `warnings` after the setup.
     pub fn to_markdown(&self, warnings: &[String]) -> String {
-        let lines = self.lines.iter();
-        let headlines = lines
-            .map(|line| format!("- {}", escape_markdown(line)))
-            .join("\n");
+        let mut lines = self.lines.iter().map(|line| escape_markdown(line));
+        let first = lines.next().map(|line| format!("**{line}**"));
+        let headline = first.into_iter().chain(lines).join("\n\n");
 
         let mut setup_items = Vec::new();
         for SetupLine { label, text } in &self.setup {
@@ -23,7 +22,7 @@ impl RunSummary {
             setup_items.push(format!("- **Note:** {}", escape_markdown(warning)));
         }
 
-        let mut paragraphs = vec![format!("## {}", escape_markdown(&self.title)), headlines];
+        let mut paragraphs = vec![format!("## {}", escape_markdown(&self.title)), headline];
         paragraphs.extend(self.tables.iter().map(table));
         paragraphs.push(escape_markdown(&self.legend.join(" · ")));
         paragraphs.push(setup_items.join("\n"));
@@ -38,9 +37,16 @@ fn table(table: &SummaryTable) -> String {
         table_line(&table.corner, headings),
         format!("|---|{}", "---:|".repeat(table.columns.len())),
     ];
-    for row in &table.rows {
-        let cells = row.cells.iter().map(TableCell::marked_text);
-        lines.push(table_line(row.marked_name().trim_start(), cells));
+    for rows in table.groups() {
+        let group = &rows[0].group;
+        if !group.is_empty() {
+            let padding = " |".repeat(table.columns.len());
+            lines.push(format!("| **{}** |{padding}", escape_markdown(group)));
+        }
+        for row in rows {
+            let cells = row.cells.iter().map(TableCell::marked_text);
+            lines.push(table_line(row.marked_name().trim_start(), cells));
+        }
     }
     lines.join("\n")
 }

@@ -1,12 +1,13 @@
-//! Condenses a run into a few headline findings, result tables, and a setup description.
+//! Condenses a run into one headline, one table, and a setup description.
 //!
-//! The summary doesn't guess what the user wants to know. The scenario's objective, thresholds, and
-//! `show` list drive the content, and the metric definitions supply the rest.
-//!
-//! Findings and tables both read their values from a `MetricMatrix`, so they can't disagree. The
-//! terminal, Markdown, JSON, JUnit, and HTML outputs only handle layout.
+//! The summary doesn't guess what the user wants to know. Every metric that the scenario can affect
+//! gets a row (`rows`), the rows' values form a `MetricMatrix`, and both the table (`tables`) and the
+//! headline (`headline`) are derived from that matrix, so they can't disagree. The terminal, Markdown,
+//! JSON, JUnit, and HTML outputs only handle layout.
 
-mod findings;
+mod claims;
+mod derived;
+mod headline;
 pub(crate) mod junit;
 mod labels;
 pub(crate) mod live_metrics;
@@ -14,23 +15,25 @@ mod markdown;
 mod matrix;
 mod names;
 mod outages;
+mod rows;
 pub(crate) mod sample;
 mod setup;
 mod table;
 mod tables;
 mod terminal;
 mod text;
+mod topics;
 mod verdict;
 pub(crate) mod visuals;
 
 use serde::{Deserialize, Serialize};
 
-use edgelag_experiment::{Candidate, Decision, ExperimentResults};
+use edgelag_experiment::{Candidate, CaseResults, Decision, ExperimentResults};
 use edgelag_model::case::{Case, Threshold};
 use edgelag_scenario::Scenario;
 use edgelag_scenario::text::escape;
 
-use crate::text::numbers::with_separators;
+use headline::Writer;
 use labels::Incidents;
 use matrix::{Axis, MetricMatrix};
 use names::CandidateNames;
@@ -39,23 +42,23 @@ pub(crate) use setup::setup_lines_for_case;
 pub use table::{SummaryTable, TableCell, TableColumn, TableRow, VerdictMark};
 pub(crate) use text::with_nbsp;
 
-/// The maximum number of summary lines, excluding the partial-results notice.
-const MAX_LINES: usize = 3;
-
 /// A run's user-facing summary. It is stored in `run.json` for the HTML report.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct RunSummary {
     /// The scenario's title, or its name if it has no title.
     pub title: String,
-    /// The headlines, in order: verdict, downtime and data loss, most severe alert, and main
-    /// findings.
+    /// The headline, and at most one more line that explains it or gives the next metric. A notice
+    /// precedes them if the results are partial.
     pub lines: Vec<String>,
-    /// The metric tables that back up the headlines.
+    /// The table that backs up the headline. A single case's percentiles get a second table, and a
+    /// sweep of two settings may get one grid per metric.
     pub tables: Vec<SummaryTable>,
     /// Explanations for the symbols in the tables.
     pub legend: Vec<String>,
     /// A description of the simulated system and workload.
     pub setup: Vec<SetupLine>,
+    /// The number and length of the trials, which only verbose output and the report show.
+    pub trials: SetupLine,
     /// A caveat about the error in modeled round-trip times, shown in the HTML report. `None` if
     /// the scenario specifies its own round-trip times.
     pub(crate) accuracy: Option<String>,
@@ -64,11 +67,9 @@ pub struct RunSummary {
 /// Controls which metrics the summary tables include.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Verbosity {
-    /// The scenario's requested metrics (or the defaults if it requests none), plus any that raise
-    /// an alert.
+    /// The scenario's requested metrics, and all others that it can affect.
     Normal,
-    /// Like `Normal`, plus key metrics that differ between cases, even if the scenario doesn't
-    /// request them.
+    /// The requested metrics, and those that a fix might make worse, with one row per case.
     WithTradeOffs,
     /// Every metric for every case.
     Everything,
@@ -88,6 +89,8 @@ pub(crate) struct DecidedRun<'a> {
     thresholds: Vec<&'a Threshold>,
     names: CandidateNames,
     incidents: Incidents,
+    /// The cached result of `outages::worst_outage` for each case.
+    worst_outages: Vec<CaseResults<'a>>,
 }
 
 impl<'a> DecidedRun<'a> {
@@ -107,6 +110,11 @@ impl<'a> DecidedRun<'a> {
             thresholds: decision.thresholds(),
             names: CandidateNames::new(scenario, decision),
             incidents: Incidents::new(decision),
+            worst_outages: decision
+                .candidates
+                .iter()
+                .map(outages::worst_outage)
+                .collect(),
         }
     }
 
@@ -124,25 +132,14 @@ impl<'a> DecidedRun<'a> {
         self.decision.candidates.len() == 1 && self.decision.solutions.is_none()
     }
 
-    /// Returns `true` if the scenario has no objective, thresholds, or `show` list.
-    fn is_exploratory(&self) -> bool {
-        let decision = self.decision;
-        decision.objective.is_none()
-            && self.thresholds.is_empty()
-            && decision.shown_metrics().is_empty()
+    /// Returns `true` if a fault was tried at several locations or start times.
+    fn has_alternatives(&self) -> bool {
+        let mut candidates = self.decision.candidates.iter();
+        candidates.any(|candidate| candidate.cases.len() > 1)
     }
 
-    fn placement_notice(&self) -> Option<String> {
-        let placements = self.scenario.placements.as_ref()?;
-        let count = with_separators(placements.count as f64);
-        Some(if placements.tried as u64 == placements.count {
-            format!("The cases are the best of all {count} placements in a first trial")
-        } else {
-            format!(
-                "Not exhaustive: the cases are the best of {} tried placements, out of {count}",
-                placements.tried
-            )
-        })
+    fn worst_outage(&self, case: usize) -> CaseResults<'a> {
+        self.worst_outages[case]
     }
 
     fn partial_notice(&self) -> Option<String> {
@@ -168,80 +165,54 @@ impl<'a> DecidedRun<'a> {
 impl RunSummary {
     pub(crate) fn new(run: &DecidedRun, verbosity: Verbosity) -> RunSummary {
         let mut matrix = MetricMatrix::new(run, Verbosity::Normal);
-        let breakdown = matrix.breakdown(run, Verbosity::Normal);
-        let tables = match verbosity {
-            Verbosity::Normal => tables::standard(run, &matrix, breakdown.as_ref()),
-            Verbosity::WithTradeOffs => {
-                // The cases here are candidate fixes whose names already describe the change, so
-                // omit mechanism labels such as "strict quorum".
-                let mut matrix = MetricMatrix::new(run, verbosity);
-                for subject in &mut matrix.entries {
-                    subject.mechanism.clear();
-                }
-                tables::standard(run, &matrix, None)
-            }
-            Verbosity::Everything => tables::verbose(run, &MetricMatrix::new(run, verbosity)),
-        };
-
-        if matrix.axis == Axis::Cases {
+        let (mut headline, mut standard) = headline_and_tables(run, &matrix);
+        if !standard.iter().all(SummaryTable::fits) {
             matrix.merge_sides();
+            (headline, standard) = headline_and_tables(run, &matrix);
         }
-        let lines = lines(run, matrix, breakdown);
+        let lines = run.partial_notice().into_iter().chain(headline).collect();
+
+        let trials = setup::trials_line(run);
+        let mut setup = setup::setup_lines(run);
+        let tables = match verbosity {
+            Verbosity::Normal => standard,
+            Verbosity::WithTradeOffs => {
+                vec![tables::by_case(run, &MetricMatrix::by_case(run, verbosity))]
+            }
+            Verbosity::Everything => {
+                setup.push(trials.clone());
+                let mut matrices = vec![MetricMatrix::by_case(run, verbosity)];
+                if matrix.axis == Axis::Phases {
+                    matrices.push(MetricMatrix::new(run, verbosity));
+                }
+                let matrices = matrices.iter();
+                matrices
+                    .map(|matrix| tables::verbose(run, matrix))
+                    .collect()
+            }
+        };
 
         let title = match run.scenario.title.as_str() {
             "" => run.name,
             title => title,
         };
-
         RunSummary {
             title: escape(title),
             lines,
             legend: tables::legend(&tables),
             tables,
-            setup: setup::setup_lines(run),
+            setup,
+            trials,
             accuracy: setup::accuracy_caveat(&run.cases()),
         }
     }
 }
 
-fn lines<'a>(
+fn headline_and_tables(
     run: &DecidedRun,
-    mut matrix: MetricMatrix<'a>,
-    mut breakdown: Option<MetricMatrix<'a>>,
-) -> Vec<String> {
-    let mut lines = verdict::lines(run);
-    let incidents = outages::IncidentSummary::new(run);
-    let after_verdict = lines.len().min(1);
-    lines.splice(
-        after_verdict..after_verdict,
-        run.placement_notice()
-            .into_iter()
-            .chain(incidents.headlines.clone()),
-    );
-    for matrix in [&mut matrix].into_iter().chain(&mut breakdown) {
-        matrix.series.retain(|series| !incidents.covers(series));
-    }
-
-    let alert = findings::alerts(run, &matrix).first().copied();
-    lines.truncate(
-        (MAX_LINES - usize::from(alert.is_some())).max(after_verdict + incidents.headlines.len()),
-    );
-    lines.extend(alert.map(|series| findings::describe_series(run, &matrix, series)));
-    lines.extend(incidents.details);
-    lines.truncate(MAX_LINES);
-
-    let lines_left = MAX_LINES - lines.len();
-    lines.extend(findings::lines(
-        run,
-        &matrix,
-        breakdown.as_ref(),
-        alert,
-        lines_left,
-    ));
-    if lines.is_empty() {
-        lines.push("No results: no operation started after the warm-up".to_owned());
-    }
-
-    lines.splice(..0, run.partial_notice());
-    lines
+    matrix: &MetricMatrix,
+) -> (Vec<String>, Vec<SummaryTable>) {
+    let mut writer = Writer::new(run, matrix);
+    let headline = writer.headline();
+    (headline, tables::standard(run, matrix, &writer.quoted))
 }

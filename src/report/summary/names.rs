@@ -28,6 +28,8 @@ const MACHINES: &str = " machines";
 /// Display names for a decision's candidates, looked up by candidate index.
 pub(super) struct CandidateNames {
     cases: Vec<CaseName>,
+    /// Each case's `mechanism`, or an empty string if its namespaces differ in it.
+    mechanisms: Vec<String>,
     /// Location display names across all cases, keyed by canonical name. The first spelling seen
     /// wins.
     locations: BTreeMap<String, String>,
@@ -62,7 +64,7 @@ struct SettingLabel {
 
 /// Describes a namespace's replication policy and caching, e.g., `strict quorum` or
 /// `primary + cache`.
-pub(super) fn mechanism(namespace: &Namespace) -> String {
+fn mechanism(namespace: &Namespace) -> String {
     let cache = if namespace.has_caches() {
         " + cache"
     } else {
@@ -156,7 +158,25 @@ impl CandidateNames {
                 locations.insert(location.name.clone(), city(location));
             }
         }
-        CandidateNames { cases, locations }
+
+        let mechanisms = positions().map(|position| {
+            let namespaces = scenario.cases[position].namespaces.iter();
+            namespaces
+                .map(mechanism)
+                .all_equal_value()
+                .unwrap_or_default()
+        });
+        CandidateNames {
+            cases,
+            mechanisms: mechanisms.collect(),
+            locations,
+        }
+    }
+
+    /// Returns a case's replication mechanism, unless all cases use the same one.
+    pub(super) fn mechanism(&self, case: usize) -> Option<&str> {
+        let mechanism = self.mechanisms[case].as_str();
+        (!mechanism.is_empty() && !self.mechanisms.iter().all_equal()).then_some(mechanism)
     }
 
     /// Looks up a location's display name by its canonical name.
@@ -193,12 +213,6 @@ impl CandidateNames {
         Some(self.cases.first()?.sole_numeric_setting()?.name())
     }
 
-    /// Formats the first and last values of a one-dimensional numeric sweep, e.g.,
-    /// `TTL 1 s → 5 min`.
-    pub(super) fn sweep_endpoints(&self) -> Option<String> {
-        self.span(0, self.cases.len().checked_sub(1)?, "→")
-    }
-
     /// Formats `cases` as a range, e.g., `TTL 1 s to 6 s`. Returns `None` unless they cover a
     /// contiguous part of a numeric sweep.
     fn range(&self, cases: &[usize]) -> Option<String> {
@@ -216,14 +230,11 @@ impl CandidateNames {
         if cases_in_range.count() != cases.len() {
             return None;
         }
-        self.span(low, high, "to")
-    }
 
-    fn span(&self, first: usize, last: usize, separator: &str) -> Option<String> {
-        let first = self.cases[first].sole_numeric_setting()?;
-        let last = self.cases[last].sole_numeric_setting()?;
+        let first = self.cases[low].sole_numeric_setting()?;
+        let last = self.cases[high].sole_numeric_setting()?;
         Some(format!(
-            "{}{} {separator} {}{}",
+            "{}{} to {}{}",
             first.prefix, first.value, last.value, last.suffix
         ))
     }
@@ -291,6 +302,13 @@ impl CandidateNames {
         }
 
         if cases.len() > MAX_LISTED_CASES {
+            let mechanism = self.mechanism(first);
+            let alike = (0..self.cases.len()).filter(|&case| self.mechanism(case) == mechanism);
+            if let Some(mechanism) = mechanism
+                && alike.eq(cases.iter().copied().sorted())
+            {
+                return format!("every {mechanism}");
+            }
             return format!(
                 "{} {conjunction} {} others",
                 self.name(first),

@@ -81,8 +81,8 @@ pub(super) fn setup_lines(run: &DecidedRun) -> Vec<SetupLine> {
             "Peak",
             common_lines(candidates, |candidate| peaks(candidate.case())),
         ),
+        ("Cases", Vec::from_iter(placements(run))),
         ("Assumed", joined(assumptions(run))),
-        ("Run", joined(trials(run))),
     ];
 
     let mut lines = Vec::new();
@@ -190,6 +190,21 @@ fn systems(run: &DecidedRun) -> Vec<String> {
                 .collect()
         });
 
+        // The policies may differ, and still agree on where their leader is.
+        let namespaces_here = candidates.iter().filter_map(|candidate| {
+            let case = candidate.case();
+            Some((case, case.namespaces.get(position)?))
+        });
+        let mut policies = namespaces_here
+            .clone()
+            .map(|(case, it)| describe_policy(case, it));
+        let mut leaders = namespaces_here.filter_map(|(case, it)| leader_city(case, it));
+        if !policies.all_equal()
+            && let Ok(leader) = leaders.all_equal_value()
+        {
+            phrases.push(format!("any leader or primary is in {leader}"));
+        }
+
         // Warn if replica placement differs between cases, since that confounds latency comparisons.
         if !phrases.iter().any(|phrase| phrase.starts_with(STORED_IN)) {
             phrases.push("replica placement differs between the cases".to_owned());
@@ -208,11 +223,10 @@ const STORED_IN: &str = "stored in";
 /// Describes the replication policy and its leader's location, for example `primary in Singapore`.
 pub(super) fn describe_policy(case: &Case, namespace: &Namespace) -> String {
     let policy = policy_label(namespace);
-    let Some(leader) = namespace.policy.initial_leader() else {
+    let Some(location) = leader_city(case, namespace) else {
         return policy;
     };
 
-    let location = city(&case.locations[namespace.placement.at[leader]]);
     match namespace.policy.kind() {
         _ if !namespace.policy.balanced_leaders().is_empty() => {
             format!("{policy}, leaders spread over the nodes in {location}")
@@ -221,6 +235,12 @@ pub(super) fn describe_policy(case: &Case, namespace: &Namespace) -> String {
         _ if namespace.policy.promotes() => format!("{policy} in {location}, with failover"),
         _ => format!("{policy} in {location}"),
     }
+}
+
+fn leader_city(case: &Case, namespace: &Namespace) -> Option<String> {
+    let leader = namespace.policy.initial_leader()?;
+    let at = namespace.placement.at[leader];
+    (namespace.placement.count() > 1).then(|| city(&case.locations[at]))
 }
 
 fn policy_label(namespace: &Namespace) -> String {
@@ -250,7 +270,7 @@ fn describe_store(case: &Case, index: NamespaceIx) -> Vec<String> {
     });
     let names = names.sorted().collect_vec();
     let mut phrases = vec![
-        policy_label(namespace),
+        describe_policy(case, namespace),
         format!("{STORED_IN} {}", list_or_count(&names)),
     ];
 
@@ -936,7 +956,21 @@ fn has_egress(price: &Price) -> bool {
     items.any(|item| matches!(item, CostItem::Egress | CostItem::OriginBytes))
 }
 
-fn trials(run: &DecidedRun) -> Vec<String> {
+/// Says how the cases were picked, if they are replica placements.
+fn placements(run: &DecidedRun) -> Option<String> {
+    let placements = run.scenario.placements.as_ref()?;
+    let count = with_separators(placements.count as f64);
+    Some(if placements.tried as u64 == placements.count {
+        format!("the best of all {count} placements in a first trial")
+    } else {
+        format!(
+            "not exhaustive: the best of {} tried placements, out of {count}",
+            placements.tried
+        )
+    })
+}
+
+pub(super) fn trials_line(run: &DecidedRun) -> SetupLine {
     let counts = run
         .decision
         .candidates
@@ -952,5 +986,5 @@ fn trials(run: &DecidedRun) -> Vec<String> {
 
     let mut phrases = vec![format!("{count} of {length}")];
     phrases.extend(describe_sample(&cases));
-    phrases
+    SetupLine::new("Run", phrases.join(SetupLine::SEPARATOR))
 }

@@ -29,21 +29,23 @@ pub struct SummaryTable {
 pub struct TableColumn {
     /// The column title, such as `Read latency p99`. May be empty.
     pub heading: String,
-    /// The period that the values cover, such as `during fault`. Empty if the period needs no label
-    /// or the table's `corner` already names it.
+    /// The verdict on the column's case, if any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub mark: Option<VerdictMark>,
+    /// A remark below the heading, such as `< 5 s`, `minimize`, or `not allowed`. May be empty.
     #[serde(skip_serializing_if = "String::is_empty")]
-    pub(crate) period: String,
-    /// The column's threshold or objective, such as `< 5 s` or `minimize`. May be empty.
-    #[serde(skip_serializing_if = "String::is_empty")]
-    pub(crate) threshold: String,
+    pub(crate) note: String,
     /// True if the column holds text rather than numbers.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_text: bool,
 }
 
 /// A table row, typically for one case, namespace, or metric.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
 pub struct TableRow {
+    /// The heading that the row shares with its neighbors, such as `While recovering`. May be empty.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub group: String,
     /// The row's verdict, if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub mark: Option<VerdictMark>,
@@ -65,7 +67,7 @@ pub struct TableCell {
     /// both bounds round to the same value.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub(crate) interval: String,
-    /// An inline bar for the value. Only set in tables that compare cases.
+    /// An inline bar for the value. Only set in tables with one row per case.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) gauge: Option<Gauge>,
 }
@@ -95,14 +97,6 @@ impl From<Status> for VerdictMark {
 }
 
 impl VerdictMark {
-    /// All marks, in legend order.
-    pub(super) const ALL: [VerdictMark; 4] = [
-        VerdictMark::Best,
-        VerdictMark::Pass,
-        VerdictMark::Fail,
-        VerdictMark::Inconclusive,
-    ];
-
     /// Returns the mark's symbol, which is one terminal column wide.
     pub(crate) fn symbol(self) -> char {
         match self {
@@ -156,6 +150,11 @@ impl SummaryTable {
         self.filter_columns(|column| columns.contains(&column))
     }
 
+    /// Splits the rows into runs with the same `group`.
+    pub(crate) fn groups(&self) -> impl Iterator<Item = &[TableRow]> {
+        self.rows.chunk_by(|a, b| a.group == b.group)
+    }
+
     pub(super) fn without_empty_columns(self) -> SummaryTable {
         self.filter_columns(|column| self.cells(column).any(|cell| !cell.text.is_empty()))
     }
@@ -172,6 +171,7 @@ impl SummaryTable {
             .filter(|&index| keep(index))
             .collect();
         let rows = self.rows.iter().map(|row| TableRow {
+            group: row.group.clone(),
             mark: row.mark,
             name: row.name.clone(),
             cells: indices
@@ -207,26 +207,31 @@ impl TableColumn {
         }
     }
 
-    /// Joins the heading, period, and threshold, for formats with a single header row.
+    /// Returns the heading, prefixed with the verdict symbol if there is one.
+    pub fn marked_heading(&self) -> String {
+        with_mark(self.mark, &self.heading)
+    }
+
+    /// Joins the marked heading and its note, for formats with a single header row.
     pub fn full_heading(&self) -> String {
-        let mut text = self.heading.clone();
-        if !self.period.is_empty() {
-            text = format!("{text} {}", self.period);
+        match self.note.as_str() {
+            "" => self.marked_heading(),
+            note => format!("{} ({note})", self.marked_heading()),
         }
-        if !self.threshold.is_empty() {
-            text = format!("{text} ({})", self.threshold);
-        }
-        text
     }
 }
 
 impl TableRow {
     /// Returns the name, prefixed with the verdict symbol if there is one.
     pub fn marked_name(&self) -> String {
-        match self.mark {
-            Some(mark) => format!("{} {}", mark.symbol(), self.name),
-            None => self.name.clone(),
-        }
+        with_mark(self.mark, &self.name)
+    }
+}
+
+fn with_mark(mark: Option<VerdictMark>, text: &str) -> String {
+    match mark {
+        Some(mark) => format!("{} {text}", mark.symbol()),
+        None => text.to_owned(),
     }
 }
 

@@ -1,151 +1,165 @@
 //! Lays out a `MetricMatrix` as summary tables.
+//!
+//! Metrics are rows, and entries are columns. If that's too wide for a terminal, the entries become
+//! the rows (or a grid, for two settings), and only the most important metrics remain.
 
 use indexmap::IndexSet;
 use itertools::Itertools;
 
-use edgelag_experiment::{MetricValue, MissingReason, Solution, Status, are_different};
-use edgelag_model::case::{MetricKey, MetricName, MetricSelector, Stage, Stat, TimeFilter};
+use edgelag_experiment::{Solution, Status};
+use edgelag_model::case::{
+    LocationFilter, MetricKey, MetricName, MetricSelector, Stage, Stat, TimeFilter,
+};
 
-use super::matrix::{Axis, Cell, MetricMatrix, MetricRole, Series};
+use super::DecidedRun;
+use super::derived::Derived;
+use super::labels::{NEVER, NONE_SEEN};
+use super::matrix::{Axis, Cell, CellId, MetricMatrix, Section, Series};
+use super::rows::MetricRole;
 use super::table::{SummaryTable, TableCell, TableColumn, TableRow, VerdictMark};
+use super::topics;
 use super::verdict::threshold_usage;
-use super::{DecidedRun, Verbosity};
 use crate::charts::table::Gauge;
 use crate::charts::values::round_for_chart;
 use crate::text::format::capitalized;
-use crate::text::numbers::{UNCERTAIN, amount, limit};
+use crate::text::numbers::{NOT_SIMULATED, UNCERTAIN, limit};
 
-/// A table with more cases than this shows only the best [`TRUNCATED_ROWS`].
-const MAX_ROWS: usize = 30;
-const TRUNCATED_ROWS: usize = 20;
+/// A table with more cases than this shows only the best [`TRUNCATED_CASES`].
+const MAX_CASES: usize = 30;
+const TRUNCATED_CASES: usize = 20;
+
+/// A table that lacks the room for every metric adds unrequested ones up to this many.
+const MAX_DIFFERENCES: usize = 3;
 
 /// Maximum rows or columns in a two-parameter sweep grid. Larger sweeps use one row per case.
 const MAX_GRID_SIDE: usize = 10;
 /// Each metric needs its own grid, so sweeps with more metrics than this use one row per case.
-const MAX_GRIDS: usize = 3;
+const MAX_GRIDS: usize = 4;
 
 const PERCENTILES: [Stat; 5] = [Stat::P50, Stat::P90, Stat::P99, Stat::P99_9, Stat::Max];
 
 /// Appended to latency labels when enough requests fail to bias the values.
 pub(super) const FOOTNOTE: char = '*';
 
-/// Builds a run's default tables. `breakdown` must be derived from `matrix`.
+/// Builds a run's default tables, which include every cell that the headline `quoted`.
 pub(super) fn standard(
     run: &DecidedRun,
     matrix: &MetricMatrix,
-    breakdown: Option<&MetricMatrix>,
+    quoted: &[CellId],
 ) -> Vec<SummaryTable> {
     let layout = Layout::new(run, matrix);
-    if matrix.axis == Axis::Cases {
-        return layout
-            .grids()
-            .unwrap_or_else(|| vec![layout.by_entry(&rows(run, matrix))]);
+    let all_series = matrix.series.iter().collect_vec();
+    if matrix.axis == Axis::Single {
+        let (distributions, scalars): (Vec<_>, Vec<_>) = all_series
+            .into_iter()
+            .partition(|series| has_percentiles(run, series));
+        let tables = [
+            layout.by_metric(&scalars, &[0]),
+            layout.percentiles(&distributions),
+        ];
+        return tables
+            .into_iter()
+            .filter(|table| !table.rows.is_empty())
+            .collect();
     }
 
-    let is_broken_down = |series: &Series| {
-        breakdown.is_some_and(|breakdown| breakdown.find(&series.selector).is_some())
-    };
-    let mut scalars = Vec::new();
-    let mut distributions = Vec::new();
-    for series in &matrix.series {
-        match series.role {
-            MetricRole::Objective | MetricRole::Threshold(_) => scalars.push(series),
-            _ if series.has_alert() => scalars.push(series),
-            _ if is_broken_down(series) => {}
-            MetricRole::Default if has_percentiles(run, series) => distributions.push(series),
-            _ => scalars.push(series),
-        }
+    let quoted_entries = quoted.iter().map(|id| id.entry);
+    let mut entries = visible_entries(run, matrix);
+    entries.extend(
+        quoted_entries
+            .clone()
+            .filter(|entry| !entries.contains(entry))
+            .unique()
+            .collect_vec(),
+    );
+    if run.names.is_numeric_sweep() {
+        entries.sort_unstable();
     }
 
-    let mut tables = vec![
-        layout.by_metric(&scalars),
-        layout.percentiles(&distributions),
-    ];
-    if let Some(breakdown) = breakdown {
-        let layout = Layout {
-            matrix: breakdown,
-            ..layout
-        };
-        let table = match breakdown.axis {
-            Axis::Phases => layout.by_phase(),
-            _ => layout.by_entry(&(0..breakdown.entries.len()).collect_vec()),
-        };
-        tables.insert(0, table);
+    let mut choices = vec![entries.clone()];
+    if run.decision.solutions.is_some() {
+        // A search's intermediate steps are the first to go.
+        let mut outcome = entries.clone();
+        outcome.retain(|entry| {
+            run.decision.chosen.contains(entry) || quoted_entries.clone().contains(entry)
+        });
+        choices.extend((!outcome.is_empty()).then_some(outcome));
     }
-    tables.retain(|table| !table.rows.is_empty());
-    tables
+    let mut tables = choices
+        .iter()
+        .map(|entries| layout.by_metric(&all_series, entries));
+    if let Some(table) = tables.find(SummaryTable::fits) {
+        return Vec::from_iter((!table.rows.is_empty()).then_some(table));
+    }
+
+    let selection = Selection::new(run, matrix, &entries, quoted);
+    layout
+        .grids(&selection)
+        .unwrap_or_else(|| vec![layout.transposed(&selection, &entries)])
 }
 
-/// Builds the verbose tables, which show every metric for every case.
-pub(super) fn verbose(run: &DecidedRun, matrix: &MetricMatrix) -> Vec<SummaryTable> {
+/// Builds a table with one row per case, and one column per series of `matrix`.
+pub(super) fn by_case(run: &DecidedRun, matrix: &MetricMatrix) -> SummaryTable {
+    let series = matrix.series.iter().collect_vec();
+    Layout::new(run, matrix).by_entry(&series, &visible_entries(run, matrix))
+}
+
+/// Builds a table with one row per case, and only the most important metrics.
+pub(super) fn comparison(run: &DecidedRun, matrix: &MetricMatrix) -> SummaryTable {
+    let entries = visible_entries(run, matrix);
+    Layout::new(run, matrix).transposed(&Selection::new(run, matrix, &entries, &[]), &entries)
+}
+
+/// Builds a table with all of `matrix`, however wide it gets.
+pub(super) fn verbose(run: &DecidedRun, matrix: &MetricMatrix) -> SummaryTable {
     let layout = Layout {
         is_verbose: true,
         ..Layout::new(run, matrix)
     };
-    if matrix.axis == Axis::Cases {
-        return vec![layout.by_entry(&(0..matrix.entries.len()).collect_vec())];
-    }
-
-    let mut tables = vec![layout.by_metric(&matrix.series.iter().collect_vec())];
-    if let Some(phases) = matrix
-        .breakdown(run, Verbosity::Everything)
-        .filter(|breakdown| breakdown.axis == Axis::Phases)
-    {
-        tables.push(
-            Layout {
-                matrix: &phases,
-                ..layout
-            }
-            .by_phase(),
-        );
-    }
-    tables
+    let entries = (0..matrix.entries.len()).collect_vec();
+    layout.by_metric(&matrix.series.iter().collect_vec(), &entries)
 }
 
-/// Returns a legend entry for each symbol used in `tables`.
+/// Returns a legend entry for each symbol in `tables` that needs one.
 pub(super) fn legend(tables: &[SummaryTable]) -> Vec<String> {
-    let rows = || tables.iter().flat_map(|table| &table.rows);
-    let cells = rows().flat_map(|row| &row.cells);
-    let marks: Vec<VerdictMark> = rows()
-        .filter_map(|row| row.mark)
-        .chain(cells.filter_map(|cell| cell.mark))
-        .collect();
+    let rows = tables.iter().flat_map(|table| &table.rows);
+    let columns = tables.iter().flat_map(|table| &table.columns);
+    let cells = rows.clone().flat_map(|row| &row.cells);
+    let has_cell = |predicate: fn(&str) -> bool| cells.clone().any(|cell| predicate(&cell.text));
 
-    let mut legend = Vec::new();
-    for mark in VerdictMark::ALL
+    let marks = rows
+        .clone()
+        .map(|row| row.mark)
+        .chain(columns.clone().map(|column| column.mark))
+        .chain(cells.clone().map(|cell| cell.mark));
+    let mut legend = [VerdictMark::Best, VerdictMark::Inconclusive]
         .into_iter()
-        .filter(|mark| marks.contains(mark))
-    {
-        legend.push(format!("{} {}", mark.symbol(), mark.meaning()));
-    }
+        .filter(|&mark| marks.clone().contains(&Some(mark)))
+        .map(|mark| format!("{} {}", mark.symbol(), mark.meaning()))
+        .collect_vec();
 
-    if rows()
-        .flat_map(|row| &row.cells)
-        .any(|cell| cell.text.starts_with(UNCERTAIN))
-    {
+    if has_cell(|text| text == NONE_SEEN) {
+        let mut entry = format!("{NONE_SEEN} means none seen");
+        if has_cell(|text| text == NEVER) {
+            entry += &format!(", and \"{NEVER}\" means ruled out");
+        }
+        legend.push(entry);
+    }
+    if has_cell(|text| text.starts_with(UNCERTAIN)) {
         legend.push(format!("{UNCERTAIN} uncertain by more than half"));
     }
 
-    if rows()
-        .flat_map(|row| &row.cells)
-        .any(|cell| cell.text.contains('→'))
-    {
-        legend.push("normal → incident".to_owned());
-    }
-
-    let headings = tables
-        .iter()
-        .flat_map(|table| &table.columns)
-        .map(|column| &column.heading);
-    let mut labels = headings.chain(rows().map(|row| &row.name));
+    let mut labels = columns
+        .map(|column| &column.heading)
+        .chain(rows.map(|row| &row.name));
     if labels.any(|label| label.ends_with(FOOTNOTE)) {
         legend.push(format!("{FOOTNOTE} successful requests only"));
     }
     legend
 }
 
-/// Returns the indices of the cases to show, in row order.
-pub(super) fn rows(run: &DecidedRun, matrix: &MetricMatrix) -> Vec<usize> {
+/// Returns the entries to show, in table order.
+pub(super) fn visible_entries(run: &DecidedRun, matrix: &MetricMatrix) -> Vec<usize> {
     let decision = run.decision;
     let mut cases: Vec<usize> = match &decision.solutions {
         Some(solutions) if solutions.all.len() > 1 => {
@@ -153,33 +167,30 @@ pub(super) fn rows(run: &DecidedRun, matrix: &MetricMatrix) -> Vec<usize> {
         }
         _ => (0..matrix.entries.len()).collect(),
     };
+    if matrix.axis != Axis::Cases {
+        return cases;
+    }
 
     let cost = |case: usize| decision.cost(case).unwrap_or(f64::INFINITY);
-    if cases.len() > MAX_ROWS {
-        // The first metric breaks ties, so it decides the ranking if there's no objective or
-        // threshold.
-        let by_first_metric = matrix
-            .series
-            .first()
-            .map(|series| series.ranked(&cases))
-            .unwrap_or_default();
-        let ranked: IndexSet<usize> = by_first_metric
-            .iter()
-            .map(|&(case, _)| case)
-            .chain(cases)
-            .collect();
+    if cases.len() > MAX_CASES {
         let standing = |case: usize| {
             let status = run.candidate(case).assessment.status();
             (!decision.chosen.contains(&case), status)
         };
 
-        cases = ranked.into_iter().collect();
+        // The first metric breaks ties, so it decides the ranking if there's no objective or threshold.
+        if let Some(Series { cells, .. }) = matrix.series.first() {
+            cases.sort_by(|&a, &b| {
+                let by_presence = cells[a].value.is_err().cmp(&cells[b].value.is_err());
+                by_presence.then(cells[a].cmp_badness(&cells[b]))
+            });
+        }
         cases.sort_by(|&a, &b| {
             let by_cost = cost(a).total_cmp(&cost(b));
             let by_limits = threshold_usage(run, a).total_cmp(&threshold_usage(run, b));
             standing(a).cmp(&standing(b)).then(by_cost).then(by_limits)
         });
-        cases.truncate(TRUNCATED_ROWS);
+        cases.truncate(TRUNCATED_CASES);
         cases.sort_unstable();
     }
 
@@ -189,15 +200,65 @@ pub(super) fn rows(run: &DecidedRun, matrix: &MetricMatrix) -> Vec<usize> {
     cases
 }
 
+/// Returns true if a single case shows `series` as a row of percentiles.
 fn has_percentiles(run: &DecidedRun, series: &Series) -> bool {
     let stats = series.metric().definition().stats;
-    stats.contains(&Stat::P50) && run.candidate(0).value(with_stat(series, Stat::P50)).is_ok()
+    series.role == MetricRole::Default
+        && stats.contains(&Stat::P50)
+        && run.candidate(0).value(with_stat(series, Stat::P50)).is_ok()
 }
 
 fn with_stat(series: &Series, stat: Stat) -> MetricSelector {
     MetricSelector {
         metric: series.metric().with_stat(stat),
         ..series.selector.clone()
+    }
+}
+
+/// The series to show if there is no room for all of them, as positions in the matrix.
+struct Selection {
+    /// Those that the scenario requests, that the headline quotes, or that show failures.
+    required: IndexSet<usize>,
+    /// The others that differ between the entries, most severe first.
+    optional: Vec<usize>,
+}
+
+impl Selection {
+    fn new(
+        run: &DecidedRun,
+        matrix: &MetricMatrix,
+        entries: &[usize],
+        quoted: &[CellId],
+    ) -> Selection {
+        let all = matrix.series.iter();
+        let mut required: IndexSet<usize> = all.positions(|it| it.role.is_requested()).collect();
+        required.extend(quoted.iter().map(|id| id.series));
+
+        let mut optional = Vec::new();
+        for topic in topics::ranked(run, matrix, entries) {
+            let series = topic.cells[0].series;
+            if topic.is_failure() {
+                required.insert(series);
+            } else if topic.differs && !required.contains(&series) {
+                optional.push(series);
+            }
+        }
+
+        // The headline names a hot key as the cause of any utilization that it quotes.
+        let hot_keys = matrix.series.iter().positions(|series| {
+            series.role == MetricRole::Derived(Derived::HottestKey)
+                && required
+                    .iter()
+                    .any(|&it| matrix.series[it].selector == series.selector)
+        });
+        required.extend(hot_keys.collect_vec());
+        Selection { required, optional }
+    }
+
+    /// Returns the required series and the first `extra` optional ones, in table order.
+    fn series<'m>(&self, matrix: &'m MetricMatrix<'m>, extra: usize) -> Vec<&'m Series<'m>> {
+        let positions = self.required.iter().chain(self.optional.iter().take(extra));
+        positions.sorted().map(|&it| &matrix.series[it]).collect()
     }
 }
 
@@ -217,56 +278,128 @@ impl<'a> Layout<'a> {
             metric.name == MetricName::ErrorRate
                 && series.values().any(|rate| rate.value() >= metric.floor())
         };
-        let has_errors = matrix.series.iter().any(is_high_error_rate);
         Layout {
             run,
             matrix,
-            has_errors,
+            has_errors: matrix.series.iter().any(is_high_error_rate),
             is_verbose: false,
         }
     }
 
-    /// Builds a single-case table with one row per metric, showing its value, confidence interval,
-    /// threshold, and main cause.
-    fn by_metric(&self, all_series: &[&Series]) -> SummaryTable {
+    /// Builds a table with one row per series and one column per index in `entries`.
+    fn by_metric(&self, all_series: &[&Series], entries: &[usize]) -> SummaryTable {
+        let mut columns = vec![TableColumn::titled("SLO")];
+        columns.extend(entries.iter().map(|&entry| TableColumn {
+            mark: self.mark(entry),
+            note: self.note(entry).to_owned(),
+            ..TableColumn::titled(&self.matrix.entries[entry].name)
+        }));
+
+        // A single case has room to say more about its value, or about its only incident.
+        let detailed = match (self.matrix.axis, entries) {
+            (Axis::Single, &[entry]) | (Axis::Phases, &[_, entry]) => Some(entry),
+            _ => None,
+        };
+        columns.extend([
+            TableColumn::titled("95% CI"),
+            TableColumn::for_text("Main cause"),
+        ]);
+
         let mut rows = Vec::new();
-        for series in all_series {
-            let cell = &series.cells[0];
-            let value = cell.value.as_ref().ok();
-            let texts = [
-                self.with_bound(self.run.cell_text(cell), cell),
-                value
-                    .map(|value| self.run.interval_text(series.metric(), value))
-                    .unwrap_or_default(),
-                self.requirement(series),
-                self.run
-                    .cause(0, &cell.selector)
-                    .unwrap_or_default()
-                    .to_owned(),
-            ];
-            rows.push(TableRow {
-                mark: cell.status.map(VerdictMark::from),
-                name: self.heading(series.metric(), &self.run.title(&cell.selector, value)),
-                cells: texts.map(TableCell::plain).to_vec(),
-            });
+        let groups: IndexSet<String> = all_series.iter().map(|it| self.group(it)).collect();
+        for group in groups {
+            let members = all_series
+                .iter()
+                .filter(|series| self.group(series) == group);
+            let outage = members
+                .clone()
+                .find(|series| series.section == Section::Outage);
+            rows.extend(outage.and_then(|series| self.outage_row(series, entries)));
+
+            for series in members {
+                let mut cells = vec![TableCell::plain(self.requirement(series))];
+                cells.extend(entries.iter().map(|&entry| self.entry_cell(series, entry)));
+                let details = detailed.map(|entry| self.details(series, entry));
+                cells.extend(details.unwrap_or_default().map(TableCell::plain));
+                rows.push(TableRow {
+                    group: group.clone(),
+                    mark: None,
+                    name: self.row_name(series),
+                    cells,
+                });
+            }
         }
 
-        let columns = vec![
-            TableColumn::titled("value"),
-            TableColumn::titled("95% CI"),
-            TableColumn::titled("threshold"),
-            TableColumn::for_text("main cause"),
-        ];
-        SummaryTable::new(columns, rows).without_empty_columns()
+        let mut table = SummaryTable::new(columns, rows);
+        table.corner = self.corner(entries);
+        let value_columns = 1 + entries.len();
+        (value_columns..=table.columns.len())
+            .rev()
+            .map(|count| table.select(0..count).without_empty_columns())
+            .find_or_last(SummaryTable::fits)
+            .unwrap_or_default()
+    }
+
+    /// Returns the confidence interval and the main cause of a value.
+    fn details(&self, series: &Series, entry: usize) -> [String; 2] {
+        let cell = &series.cells[entry];
+        let Ok(value) = &cell.value else {
+            return Default::default();
+        };
+
+        let interval = match cell.status {
+            // The cell itself shows the interval.
+            Some(Status::Inconclusive) => String::new(),
+            _ => self.run.interval_text(series.metric(), value),
+        };
+        // A hot key has a row of its own.
+        let cause = match series.role {
+            MetricRole::Derived(_) => None,
+            _ if series.metric() == MetricKey::UTILIZATION => None,
+            _ => self.run.cause(0, &cell.selector, value),
+        };
+        [interval, cause.unwrap_or_default()]
+    }
+
+    /// Builds the row that names the location whose loss the next rows describe.
+    fn outage_row(&self, series: &Series, entries: &[usize]) -> Option<TableRow> {
+        let location = |&entry: &usize| {
+            let (case, cell) = (self.matrix.entries[entry].case, &series.cells[entry]);
+            let position = self.run.worst_outage(case).position;
+            let any_of = self.run.scenario.any_of_group(position)?;
+            let name = any_of.locations.get(position - any_of.cases.start)?;
+
+            // Of several incidents, only one moves between the locations.
+            let incident = match &cell.selector.period {
+                TimeFilter::Phase(phase) => phase.incident.as_ref(),
+                TimeFilter::Worst | TimeFilter::Normal => None,
+            };
+            let mut targets = self.run.candidate(case).cases.iter().map(|results| {
+                let all = results.case.incidents().into_iter();
+                let own = all.filter(|it| incident.is_none_or(|name| *name == it.name));
+                own.map(|it| it.locations).collect_vec()
+            });
+            (!cell.is_blank() && !targets.all_equal()).then(|| self.run.names.location(name))
+        };
+
+        let names = entries.iter().map(location).collect_vec();
+        names.iter().any(Option::is_some).then(|| {
+            let names = [None].into_iter().chain(names.clone()).chain([None, None]);
+            TableRow {
+                group: self.group(series),
+                mark: None,
+                name: "Failed location".to_owned(),
+                cells: names
+                    .map(|name| TableCell::plain(name.unwrap_or_default()))
+                    .collect(),
+            }
+        })
     }
 
     /// Builds a single-case percentile table with one row per duration metric.
     fn percentiles(&self, all_series: &[&Series]) -> SummaryTable {
         let mut rows = Vec::new();
-        for series in all_series
-            .iter()
-            .unique_by(|series| with_stat(series, Stat::P50))
-        {
+        for series in all_series {
             let cells = PERCENTILES.map(|stat| {
                 let selector = with_stat(series, stat);
                 self.cell(&Cell {
@@ -278,97 +411,241 @@ impl<'a> Layout<'a> {
             let label =
                 series.metric().label_without_stat() + &self.run.qualifiers(&series.selector, None);
             rows.push(TableRow {
-                mark: None,
                 name: self.heading(series.metric(), &label),
                 cells: cells.to_vec(),
+                ..TableRow::default()
             });
         }
-        SummaryTable::new(
-            PERCENTILES
-                .map(|stat| TableColumn::titled(stat.name()))
-                .to_vec(),
-            rows,
-        )
+
+        let columns = PERCENTILES.map(|stat| TableColumn::titled(stat.name()));
+        SummaryTable::new(columns.to_vec(), rows)
     }
 
-    /// Builds a table with one row per metric and one column per phase.
-    fn by_phase(&self) -> SummaryTable {
-        let cell = |cell: &Cell| match cell.value {
-            Err(MissingReason::NotSimulated) => TableCell::default(),
-            _ => self.cell(cell),
-        };
-        let rows = self.matrix.series.iter().map(|series| TableRow {
-            mark: None,
-            name: self.heading(series.metric(), &self.run.label(&series.selector, None)),
-            cells: series.cells.iter().map(cell).collect(),
+    /// Builds a table with one row per entry, and as many of the selected series as fit.
+    fn transposed(&self, selection: &Selection, entries: &[usize]) -> SummaryTable {
+        (0..=MAX_DIFFERENCES)
+            .rev()
+            .map(|extra| self.by_entry(&selection.series(self.matrix, extra), entries))
+            .find_or_last(SummaryTable::fits)
+            .unwrap_or_default()
+    }
+
+    /// Builds a table with one row per index in `entries` and one column per series.
+    fn by_entry(&self, all_series: &[&Series], entries: &[usize]) -> SummaryTable {
+        let rows = entries.iter().map(|&entry| {
+            let mut cells = vec![TableCell::plain(self.note(entry).to_owned())];
+            for series in all_series {
+                let mut cell = self.entry_cell(series, entry);
+                // The row's own mark says enough about a pass.
+                cell.mark.take_if(|mark| *mark == VerdictMark::Pass);
+                cell.gauge = self.gauge(series, entry, entries);
+                cells.push(cell);
+            }
+            TableRow {
+                mark: self.mark(entry),
+                name: self.matrix.entries[entry].name.clone(),
+                cells,
+                ..TableRow::default()
+            }
         });
 
-        let phases = self.matrix.entries.iter();
-        let columns =
-            phases.map(|phase| TableColumn::titled(capitalized(&phase.name.replace(" the ", " "))));
-        SummaryTable::new(columns.collect(), rows.collect()).without_empty_columns()
-    }
-
-    /// Builds a table with one row per index in `entries` and one column per metric.
-    fn by_entry(&self, entries: &[usize]) -> SummaryTable {
-        let all_entries = &self.matrix.entries;
-        let has_mechanisms = !all_entries.iter().map(|entry| &entry.mechanism).all_equal();
-
-        let mut rows = Vec::new();
-        for &entry in entries {
-            let mechanism = if self
-                .run
-                .candidate(all_entries[entry].case)
-                .assessment
-                .is_forbidden()
-                && self.matrix.axis == Axis::Cases
-            {
-                "not allowed"
-            } else if has_mechanisms {
-                &all_entries[entry].mechanism
-            } else {
-                ""
-            };
-            let mut cells = vec![TableCell::plain(mechanism.to_owned())];
-            cells.extend(self.matrix.series.iter().map(|series| TableCell {
-                gauge: self.gauge(series, entry, entries),
-                ..self.entry_cell(series, entry)
-            }));
-
-            rows.push(TableRow {
-                mark: self.mark(entry),
-                name: all_entries[entry].name.clone(),
-                cells,
-            });
-        }
-
         let mut columns = vec![TableColumn::for_text("")];
-        let mut shows_worst_phases = false;
-        for series in &self.matrix.series {
-            // Show "worst phase" once, in the corner cell, instead of in every header.
-            let mut column = self.column(series);
-            if series.selector.period == TimeFilter::Worst {
-                shows_worst_phases |= !std::mem::take(&mut column.period).is_empty();
-            }
-            columns.push(column);
-        }
+        columns.extend(all_series.iter().map(|series| self.column(series)));
 
-        let mut table = SummaryTable::new(columns, rows).without_empty_columns();
+        let mut table = SummaryTable::new(columns, rows.collect()).without_empty_columns();
         table.has_cases_as_rows = true;
-        let is_truncated =
-            entries.len() < all_entries.len() && self.run.decision.solutions.is_none();
-        let notes = [
-            is_truncated.then(|| format!("best {} of {}", entries.len(), all_entries.len())),
-            shows_worst_phases.then(|| "worst phase".to_owned()),
-        ];
-        table.corner = capitalized(&notes.into_iter().flatten().join(", "));
+        table.corner = self.corner(entries);
         table
     }
 
-    /// Builds a case's inline bar. The columns that split one metric, such as by side or operation,
+    /// Builds one pivot table per metric. Returns `None` unless the run is a small sweep over two
+    /// numeric parameters with few metrics.
+    fn grids(&self, selection: &Selection) -> Option<Vec<SummaryTable>> {
+        let grid = self.run.names.grid()?;
+        let required = selection.required.len();
+        if grid.rows.len().max(grid.columns.len()) > MAX_GRID_SIDE
+            || required > MAX_GRIDS
+            || self.run.decision.solutions.is_some()
+        {
+            return None;
+        }
+
+        let mut tables = Vec::new();
+        let extra = MAX_DIFFERENCES.saturating_sub(required);
+        for series in selection.series(self.matrix, extra) {
+            let cell = |case: &Option<usize>| {
+                let case = (*case)?;
+                let mut cell = self.cell(&series.cells[case]);
+
+                // The first grid shows each case's overall verdict. If the case doesn't pass and
+                // this metric has a threshold, show the metric's own verdict so it isn't blamed for
+                // another metric's failure.
+                let tightest = self.run.candidate(case).assessment.tightest();
+                let keeps_own_mark = series.cells[case].status.is_some()
+                    && tightest.is_some_and(|check| check.status != Status::Pass);
+                if tables.is_empty() && !keeps_own_mark {
+                    cell.mark = self.mark(case);
+                }
+                Some(cell)
+            };
+            let rows = grid
+                .rows
+                .iter()
+                .zip(&grid.cases)
+                .map(|(name, cases)| TableRow {
+                    name: name.clone(),
+                    cells: cases
+                        .iter()
+                        .map(|case| cell(case).unwrap_or_default())
+                        .collect(),
+                    ..TableRow::default()
+                });
+
+            let columns = grid.columns.iter().map(TableColumn::titled);
+            let mut table = SummaryTable::new(columns.collect(), rows.collect());
+            table.corner = self.column(series).full_heading();
+            tables.push(table);
+        }
+        (!tables.is_empty() && tables.iter().all(SummaryTable::fits)).then_some(tables)
+    }
+
+    /// Says which entries and which phase a table shows, unless that's all of them.
+    fn corner(&self, entries: &[usize]) -> String {
+        let total = self.matrix.entries.len();
+        let is_truncated = entries.len() < total && self.run.decision.solutions.is_none();
+        let shows_worst_phases = self.matrix.axis == Axis::Cases && self.run.incidents.has_phases();
+        let notes = [
+            is_truncated.then(|| format!("{} of {total} cases", entries.len())),
+            shows_worst_phases.then(|| "worst phase".to_owned()),
+        ];
+        capitalized(&notes.into_iter().flatten().join(", "))
+    }
+
+    /// Splits a series' filters into those that its group shares, and the rest.
+    fn split_filters(&self, series: &Series) -> (MetricSelector, MetricSelector) {
+        let mut shared = MetricSelector::new(series.metric());
+        let mut own = series.selector.clone();
+        if !series.role.is_checked() && self.matrix.axis != Axis::Single {
+            shared.namespace = own.namespace.take();
+            if matches!(own.locations, LocationFilter::Side(_)) {
+                std::mem::swap(&mut shared.locations, &mut own.locations);
+            }
+        }
+        (shared, own)
+    }
+
+    fn group(&self, series: &Series) -> String {
+        let (shared, _) = self.split_filters(series);
+        let heading = section_name(series.section).to_owned() + &self.run.qualifiers(&shared, None);
+        capitalized(heading.trim_start())
+    }
+
+    fn row_name(&self, series: &Series) -> String {
+        let (_, selector) = self.split_filters(series);
+        let label = match (series.role, self.matrix.axis) {
+            (MetricRole::Derived(derived), _) => return format!("  {}", derived.label()),
+            (_, Axis::Single) => self.run.title(&selector, series.values().next()),
+            _ => self.label(&selector),
+        };
+        self.heading(series.metric(), &label)
+    }
+
+    fn column(&self, series: &Series) -> TableColumn {
+        let suffix = match series.role {
+            MetricRole::Derived(derived) => derived.label(),
+            _ if series.section == Section::Outage => "",
+            _ => section_name(series.section),
+        };
+        let label = format!("{} {suffix}", self.label(&series.selector));
+        TableColumn {
+            note: self.requirement(series),
+            ..TableColumn::titled(self.heading(series.metric(), label.trim_end()))
+        }
+    }
+
+    /// Labels a metric, with its phase only if the scenario picked one.
+    fn label(&self, selector: &MetricSelector) -> String {
+        match selector.period {
+            TimeFilter::Phase(_) => self.run.title(selector, None),
+            TimeFilter::Worst | TimeFilter::Normal => self.run.label(selector, None),
+        }
+    }
+
+    fn heading(&self, metric: MetricKey, label: &str) -> String {
+        let mut heading = capitalized(label);
+        if self.has_errors && metric.name == MetricName::Latency {
+            heading.push(FOOTNOTE);
+        }
+        heading
+    }
+
+    /// Formats the series' threshold or objective, such as `< 5 s` or `minimize`. Returns an empty
+    /// string if it has neither.
+    fn requirement(&self, series: &Series) -> String {
+        match (series.role, self.run.decision.objective) {
+            (MetricRole::Threshold(threshold), _) => limit(threshold),
+            (MetricRole::Objective, Some(objective)) => objective.sense().to_owned(),
+            _ => String::new(),
+        }
+    }
+
+    /// Formats a value with its verdict. Appends the range that a verdict rests on if the value alone
+    /// would mislead, and flags very uncertain values that have no threshold.
+    fn cell(&self, cell: &Cell) -> TableCell {
+        let metric = cell.selector.metric;
+        let mut table_cell = TableCell::plain(self.run.cell_text(cell));
+        table_cell.mark = cell.status.map(VerdictMark::from);
+        let Ok(value) = &cell.value else {
+            return table_cell;
+        };
+
+        table_cell.interval = self.run.interval_text(metric, value);
+        if cell.status.is_none() {
+            table_cell.text = self.run.text_without_interval(metric, value);
+        }
+        let shows_bound = value.is_lower_bound && (self.is_verbose || cell.status.is_some());
+        if (shows_bound || cell.status == Some(Status::Inconclusive))
+            && let Some(range) = self.run.undecided_range(metric, value)
+        {
+            table_cell.text += &format!(" ({range})");
+        }
+        table_cell
+    }
+
+    fn entry_cell(&self, series: &Series, entry: usize) -> TableCell {
+        let cell = &series.cells[entry];
+        let is_inapplicable = cell.value.as_ref().is_err_and(|it| it.is_inapplicable());
+        let needs_reason =
+            cell.status.is_some() || series.role.is_requested() && series.values().next().is_none();
+        if is_inapplicable && !needs_reason {
+            // Next to other cases, an empty cell would look like a clean result.
+            let is_compared =
+                self.matrix.axis == Axis::Cases && !matches!(series.role, MetricRole::Derived(_));
+            return TableCell::plain(if is_compared { NOT_SIMULATED } else { "" }.to_owned());
+        }
+
+        // Name the phase of a verdict that readers would otherwise blame on the incident itself.
+        let mut table_cell = self.cell(cell);
+        let phase = cell.value.iter().find_map(|value| value.phase.as_ref());
+        if let Some(phase) = phase.filter(|_| series.selector.period == TimeFilter::Worst) {
+            let is_misleading = match (self.matrix.axis, phase.stage) {
+                (Axis::Phases, Stage::Recovery) => series.section == Section::Main,
+                (Axis::Cases, Stage::Before | Stage::Recovery | Stage::After) => {
+                    cell.status == Some(Status::Fail)
+                }
+                _ => false,
+            };
+            if is_misleading {
+                table_cell.text += &format!(" {}", self.run.incidents.describe_phase(phase));
+            }
+        }
+        table_cell
+    }
+
+    /// Builds a case's inline bar. The series that split one metric, such as by side or operation,
     /// share a scale: their largest finite value or threshold.
     fn gauge(&self, series: &Series, case: usize, visible_cases: &[usize]) -> Option<Gauge> {
-        if self.is_verbose || self.matrix.axis != Axis::Cases {
+        if self.matrix.axis != Axis::Cases {
             return None;
         }
 
@@ -401,179 +678,38 @@ impl<'a> Layout<'a> {
         })
     }
 
-    /// Builds one pivot table per metric. Returns `None` unless the run is a small sweep over two
-    /// numeric parameters with few metrics.
-    fn grids(&self) -> Option<Vec<SummaryTable>> {
-        let grid = self.run.names.grid()?;
-        let is_small = grid.rows.len().max(grid.columns.len()) <= MAX_GRID_SIDE;
-        if !is_small
-            || self.matrix.series.len() > MAX_GRIDS
-            || self.run.decision.solutions.is_some()
+    fn note(&self, entry: usize) -> &'static str {
+        match self
+            .mark(entry)
+            .map(|_| &self.run.candidate(entry).assessment)
         {
-            return None;
-        }
-
-        let mut tables = Vec::new();
-        for (position, series) in self.matrix.series.iter().enumerate() {
-            let cell = |case: &Option<usize>| {
-                let case = (*case)?;
-                let mut cell = self.entry_cell(series, case);
-
-                // The first grid shows each case's overall verdict. If the case doesn't pass and
-                // this metric has a threshold, show the metric's own verdict so it isn't blamed for
-                // another metric's failure.
-                let tightest = self.run.candidate(case).assessment.tightest();
-                let keeps_own_mark = series.cells[case].status.is_some()
-                    && tightest.is_some_and(|check| check.status != Status::Pass);
-                if position == 0 && !keeps_own_mark {
-                    cell.mark = self.mark(case);
-                }
-                Some(cell)
-            };
-            let rows = grid
-                .rows
-                .iter()
-                .zip(&grid.cases)
-                .map(|(name, cases)| TableRow {
-                    mark: None,
-                    name: name.clone(),
-                    cells: cases
-                        .iter()
-                        .map(|case| cell(case).unwrap_or_default())
-                        .collect(),
-                });
-
-            let columns = grid.columns.iter().map(TableColumn::titled);
-            let mut table = SummaryTable::new(columns.collect(), rows.collect());
-            table.corner = self.column(series).full_heading();
-            tables.push(table);
-        }
-        Some(tables)
-    }
-
-    fn column(&self, series: &Series) -> TableColumn {
-        TableColumn {
-            period: self
-                .run
-                .period_label(&series.selector, None)
-                .unwrap_or_default()
-                .replace(" the ", " "),
-            threshold: self.requirement(series),
-            ..TableColumn::titled(
-                self.heading(series.metric(), &self.run.label(&series.selector, None)),
-            )
-        }
-    }
-
-    fn heading(&self, metric: MetricKey, label: &str) -> String {
-        let mut heading = capitalized(label);
-        if self.has_errors && metric.name == MetricName::Latency {
-            heading.push(FOOTNOTE);
-        }
-        heading
-    }
-
-    /// Formats the series' threshold or objective, such as `< 5 s` or `minimize`. Returns an empty
-    /// string if it has neither.
-    fn requirement(&self, series: &Series) -> String {
-        match (series.role, self.run.decision.objective) {
-            (MetricRole::Threshold(threshold), _) => limit(threshold),
-            (MetricRole::Objective, Some(objective)) => objective.sense().to_owned(),
-            _ => String::new(),
-        }
-    }
-
-    /// Formats a value. Appends the confidence interval if the verdict is inconclusive, and flags
-    /// very uncertain values that have no threshold.
-    fn cell(&self, cell: &Cell) -> TableCell {
-        let metric = cell.selector.metric;
-        let mut table_cell = TableCell::plain(self.run.cell_text(cell));
-        if let Ok(value) = &cell.value {
-            table_cell.interval = self.run.interval_text(metric, value);
-            if cell.status == Some(Status::Inconclusive) && !table_cell.interval.is_empty() {
-                table_cell.text += &format!(" ({})", table_cell.interval);
-            } else if cell.status.is_none() {
-                table_cell.text = self.run.text_without_interval(metric, value);
-            }
-        }
-        table_cell.text = self.with_bound(table_cell.text, cell);
-        table_cell
-    }
-
-    fn entry_cell(&self, series: &Series, entry: usize) -> TableCell {
-        let cell = &series.cells[entry];
-        let mut table_cell = self.cell(cell);
-
-        if let Ok(value) = &cell.value
-            && let Some(phase) = &value.phase
-        {
-            // Name the phase that failed, or readers will assume the failure happened during the
-            // incident.
-            if cell.status == Some(Status::Fail) && phase.stage != Stage::During {
-                table_cell.text += &format!(" {}", self.run.incidents.describe_phase(phase));
-            }
-            if let Some(before) = self.baseline_latency(cell, value, entry) {
-                table_cell.text = format!("{before} → {}", table_cell.text);
-            }
-        }
-
-        table_cell.mark = cell
-            .status
-            .filter(|&status| status != Status::Pass)
-            .map(VerdictMark::from);
-        table_cell
-    }
-
-    /// Formats the pre-incident latency if it's significantly lower than `worst`. Cases that look
-    /// the same during an incident can still differ in normal operation.
-    fn baseline_latency(&self, cell: &Cell, worst: &MetricValue, entry: usize) -> Option<String> {
-        let metric = cell.selector.metric;
-        let selector = cell
-            .selector
-            .clone()
-            .in_period(TimeFilter::stage(Stage::Before));
-        let before = self
-            .run
-            .candidate(self.matrix.entries[entry].case)
-            .value(selector)
-            .ok()?;
-        (metric.name == MetricName::Latency
-            && before.value() < worst.value()
-            && are_different(metric, &before, worst))
-        .then(|| self.run.text_without_interval(metric, &before))
-    }
-
-    /// Appends the upper bound to an observed maximum, as in `4.8 s (≤ 15 s)`, if the cell has a
-    /// threshold or `-v` is set.
-    fn with_bound(&self, text: String, cell: &Cell) -> String {
-        match &cell.value {
-            Ok(value)
-                if value.is_lower_bound
-                    && !value.is_unbounded()
-                    && (self.is_verbose || cell.status.is_some()) =>
-            {
-                format!(
-                    "{text} (≤ {})",
-                    amount(cell.selector.metric, value.range().1)
-                )
-            }
-            _ => text,
+            Some(assessment) if assessment.is_forbidden() => "not allowed",
+            Some(assessment) if assessment.is_ruled_out() => "overloaded",
+            _ => "",
         }
     }
 
     fn mark(&self, entry: usize) -> Option<VerdictMark> {
-        let assessment = &self
-            .run
-            .candidate(self.matrix.entries[entry].case)
-            .assessment;
         if self.matrix.axis != Axis::Cases {
-            None
-        } else if self.run.decision.chosen.contains(&entry) {
+            return None;
+        }
+
+        let assessment = &self.run.candidate(entry).assessment;
+        if self.run.decision.chosen.contains(&entry) {
             Some(VerdictMark::Best)
         } else if assessment.checks.is_empty() && !assessment.is_ruled_out() {
             None
         } else {
             Some(assessment.status().into())
         }
+    }
+}
+
+fn section_name(section: Section) -> &'static str {
+    match section {
+        Section::Main => "",
+        Section::Outage => "the worst outage",
+        Section::Recovery => "while recovering",
+        Section::Normal => "in normal operation",
     }
 }

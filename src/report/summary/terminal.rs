@@ -5,15 +5,16 @@ use itertools::Itertools;
 use unicode_width::UnicodeWidthStr;
 
 use super::text::{WIDTH, fill, unbreakable_pieces};
-use super::{RunSummary, SetupLine, SummaryTable, TableColumn, VerdictMark};
+use super::{RunSummary, SetupLine, SummaryTable, TableColumn};
 use crate::text::grid::shorten;
 
 /// Terminal columns reserved for a setup line's label.
 const LABEL_WIDTH: usize = 9;
 /// Wider row names are elided in the middle to leave room for the values.
 const MAX_NAME_WIDTH: usize = 56;
-/// Headings wrap at this width or at the column's widest value, whichever is greater.
-const MIN_HEADING_WIDTH: usize = 12;
+/// Headings wrap at these widths or at the column's widest value, whichever is greater.
+const METRIC_HEADING_WIDTH: usize = 12;
+const CASE_HEADING_WIDTH: usize = 14;
 
 const STYLE: TableStyle = TableStyle::new().header_separator(LineStyle::none().fill('─'));
 
@@ -36,23 +37,21 @@ impl RunSummary {
         }
 
         let title = fill(&unbreakable_pieces(&self.title), " ", "", "");
-        let mut text = title.join("\n") + "\n\n" + &self.results_to_text("Summary");
+        let mut text = title.join("\n") + "\n\n" + &self.results_to_text();
         if !setup.is_empty() {
             text += &format!("\n{}\n", setup.join("\n"));
         }
         text.trim_start_matches('\n').to_owned()
     }
 
-    /// Renders the summary lines, tables, and legend under `heading`, omitting the title and setup.
-    pub fn results_to_text(&self, heading: &str) -> String {
-        let mut lines = vec![heading.to_owned()];
-        for line in &self.lines {
-            lines.extend(fill(&unbreakable_pieces(line), " ", "  ", "    "));
-        }
+    /// Renders the headline, tables, and legend, omitting the title and setup.
+    pub fn results_to_text(&self) -> String {
+        let lines = self.lines.iter();
+        let mut lines = lines.flat_map(|line| fill(&unbreakable_pieces(line), " ", "", "  "));
 
         let mut paragraphs = vec![lines.join("\n")];
         paragraphs.extend(self.tables.iter().map(SummaryTable::to_text));
-        paragraphs.push(fill(&self.legend, "   ", "  ", "  ").join("\n"));
+        paragraphs.push(fill(&self.legend, "   ", "", "").join("\n"));
 
         paragraphs.retain(|paragraph| !paragraph.is_empty());
         paragraphs.join("\n\n") + "\n"
@@ -63,13 +62,11 @@ impl SummaryTable {
     /// Renders the table with aligned columns. Columns that don't fit continue in a new block
     /// below, which repeats the row names.
     pub fn to_text(&self) -> String {
-        let fits = |text: &str| text.lines().all(|line| line.width() <= WIDTH);
-
         let mut blocks = Vec::new();
         let mut start = 0;
         while start < self.columns.len() {
-            let fitting_ends = (start + 2..=self.columns.len())
-                .take_while(|&end| fits(&self.select(start..end).to_block()));
+            let fitting_ends =
+                (start + 2..=self.columns.len()).take_while(|&end| self.select(start..end).fits());
             let end = fitting_ends.last().unwrap_or(start + 1);
 
             blocks.push(self.select(start..end).to_block());
@@ -78,13 +75,17 @@ impl SummaryTable {
         blocks.join("\n\n")
     }
 
+    /// Returns true if all columns fit side by side.
+    pub fn fits(&self) -> bool {
+        self.to_block().lines().all(|line| line.width() <= WIDTH)
+    }
+
     fn to_block(&self) -> String {
-        let names = self.rows.iter().map(|row| {
-            let mark = row.mark.map_or(' ', VerdictMark::symbol);
-            format!("{mark} {}", elide_name(&row.name))
-        });
-        let corner = format!("  {}", elide_name(&self.corner));
-        let mut columns = vec![(vec![corner], names.collect_vec())];
+        let has_marks = self.rows.iter().any(|row| row.mark.is_some());
+        let margin = if has_marks { "  " } else { "" };
+        let corner = format!("{margin}{}", elide_name(&self.corner));
+
+        let mut columns = vec![(vec![corner], Vec::new())];
         for (position, column) in self.columns.iter().enumerate() {
             columns.push(self.render_column(position, column));
         }
@@ -100,9 +101,29 @@ impl SummaryTable {
         let mut table = comfy_table::Table::new();
         table.load_style(STYLE);
         table.set_header(columns.iter().map(|(lines, _)| heading(lines)));
-        for row in 0..self.rows.len() {
-            table.add_row(columns.iter().filter_map(|(_, cells)| cells.get(row)));
+
+        let mut position = 0;
+        for rows in self.groups() {
+            let group = &rows[0].group;
+            if position > 0 {
+                table.add_row([""]);
+            }
+            if !group.is_empty() {
+                table.add_row([elide_name(group)]);
+            }
+
+            let indent = if group.is_empty() { margin } else { "  " };
+            for row in rows {
+                let prefix = row
+                    .mark
+                    .map_or(indent.to_owned(), |mark| format!("{} ", mark.symbol()));
+                let name = prefix + &elide_name(&row.name);
+                let cells = columns.iter().filter_map(|(_, cells)| cells.get(position));
+                table.add_row(std::iter::once(&name).chain(cells));
+                position += 1;
+            }
         }
+
         for output_column in table.column_iter_mut() {
             let column = output_column
                 .index
@@ -127,12 +148,17 @@ impl SummaryTable {
         });
 
         let widest = self.cells(position).map(|cell| cell.text.width()).max();
-        let options = textwrap::Options::new(widest.unwrap_or(0).max(MIN_HEADING_WIDTH))
+        let min_width = if self.has_cases_as_rows {
+            METRIC_HEADING_WIDTH
+        } else {
+            CASE_HEADING_WIDTH
+        };
+        let options = textwrap::Options::new(widest.unwrap_or(0).max(min_width))
             .break_words(false)
             .word_splitter(textwrap::WordSplitter::NoHyphenation);
-        let parts = [&column.heading, &column.period, &column.threshold];
+        let parts = [column.marked_heading(), column.note.clone()];
         let lines = parts
-            .into_iter()
+            .iter()
             .filter(|part| !part.is_empty())
             .flat_map(|part| textwrap::wrap(part, &options))
             .map(|line| format!("{line}{padding}"));

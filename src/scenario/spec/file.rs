@@ -91,8 +91,8 @@ pub(crate) struct ScenarioFile {
     #[schemars(extend("x-replaces" = ["minimize"]))]
     pub(crate) maximize: Option<Spanned<String>>,
     /// Metrics to show first in the summary, using the same names as `require`:
-    /// `["hit_ratio", "read.p99"]`. By default, the summary shows only the metrics in `require`,
-    /// `minimize`, and `maximize`, or the main metrics if those name none.
+    /// `["hit_ratio", "read.p99"]`. The headline reports the first one. By default, the most
+    /// severe metric comes first.
     #[serde(default)]
     pub(crate) show: Vec<Spanned<String>>,
     /// Resource limits for a run.

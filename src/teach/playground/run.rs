@@ -53,11 +53,7 @@ pub(super) fn run(request: &RunRequest) -> Result<RunResults, RequestError> {
 
     Ok(results.with_bundle(|bundle| {
         let decision = bundle.decision();
-        let baseline = if request.is_editable {
-            bundle.builder_visuals(&decision)
-        } else {
-            bundle.visuals(&decision)
-        };
+        let baseline = bundle.interactive_visuals(&decision);
 
         let mut visuals = baseline.clone();
         if let Some(previous) = &request.baseline {

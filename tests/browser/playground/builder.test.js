@@ -18,10 +18,7 @@ async function assertMatchesCli(playground) {
   await playground.first("#charts-tab").click();
 
   const output = await dir.run("run my-system.toml -o out", { exitCodes: [0, 1, 3] });
-  assert.equal(
-    `Summary ${await playground.text("#summary")}`,
-    collapseSpaces(output.split("\n\n")[1]),
-  );
+  assert.equal(await playground.text("#summary"), collapseSpaces(output.split("\n\n")[1]));
   assert.ok(table === dir.read("out/summary.csv"), "the estimates differ");
 }
 

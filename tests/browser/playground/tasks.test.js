@@ -61,7 +61,7 @@ test("multi-primary trades errors for stale reads, and the tiles stay in place",
   await playground.choose("Replication", "Multi-primary");
   assert.deepEqual(await names(), before);
   for (const errors of ["Read errors", "Write errors"])
-    assert.match(await playground.tile(errors), /(never|none seen) was 9\d[\d.]*% · better/);
+    assert.match(await playground.tile(errors), /(never|\b0) was 9\d[\d.]*% · better/);
   assert.match(await playground.tile("Stale reads"), /\d% was never · worse/);
 });
 
@@ -79,7 +79,7 @@ test("switching presets fixes the theme example", async (t) => {
   await playground.control("Or a preset").selectOption("Durable Objects");
   await playground.first("#run").click();
   await playground.first("html:is([data-state=provisional], [data-state=finished])").waitFor();
-  assert.match(await playground.tile("Failed flows"), /(never|none seen) was [12]\d% · better/);
+  assert.match(await playground.tile("Failed flows"), /(never|\b0) was [12]\d% · better/);
   assert.equal(await playground.control("Cache TTL").count(), 0);
   playground.assertQuiet();
 });

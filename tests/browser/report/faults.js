@@ -11,7 +11,7 @@ export function lintReport(screenWidth) {
 
   function checkFoldAndEscaping() {
     // Tables and timelines grow with the case count, so only the top 480 px must be above the fold.
-    const { top, bottom } = box(document.querySelector(".answer"));
+    const { top, bottom } = box(document.querySelector(".overview > *"));
     if (screenWidth > 1000 && Math.min(bottom, top + 480) > 900)
       problems.add(`the answer starts at ${top} px, and misses the first screen`);
     if (document.querySelector("script, img, iframe, object, embed"))
@@ -81,8 +81,14 @@ export function lintReport(screenWidth) {
       const corner = plainText(table.querySelector(".headings td"));
       const headings = queryAll(".headings th", table).map(plainText);
       for (const row of queryAll("tbody tr", table)) {
+        const group = row.parentElement.querySelector(".title");
         for (const [column, cell] of queryAll("td", row).entries()) {
-          const name = plainText(row.querySelector("bdi"));
+          // A derived row's name means nothing without the row above it.
+          const isDerived = row.querySelector(".derived");
+          const name = [group, row.querySelector("bdi"), isDerived && row.previousElementSibling]
+            .filter(Boolean)
+            .map(plainText)
+            .join(" ");
           const heading = `${corner} ${name} / ${headings[column]}`.toLowerCase();
           values.push({
             heading,
@@ -99,12 +105,12 @@ export function lintReport(screenWidth) {
   /** Patterns that capture a metric's value in prose and charts, keyed by table label suffix. */
   const PHRASES = {
     "stale reads": [`(${QUANTITY}) of reads are stale`, `stale reads (${QUANTITY})`],
-    "max staleness": [`for up to (${QUANTITY})`, `max staleness (${QUANTITY})`],
-    "read errors": [`[Rr]ead errors:? (${QUANTITY})`],
-    "write errors": [`[Ww]rite errors:? (${QUANTITY})`],
-    "hit ratio": [`[Hh]it ratio:? (${QUANTITY})`],
-    p50: [`p50:? (${QUANTITY})`],
-    p99: [`p99:? (${QUANTITY})`],
+    "max staleness": [`for up to (${QUANTITY})`, `max staleness (?:is )?(${QUANTITY})`],
+    "read errors": [`(${QUANTITY}) of reads fail`, `read errors (${QUANTITY})`],
+    "write errors": [`(${QUANTITY}) of writes fail`, `write errors (${QUANTITY})`],
+    "hit ratio": [`[Hh]it ratio (?:is )?(${QUANTITY})`],
+    p50: [`p50:? (?:is )?(${QUANTITY})`],
+    p99: [`p99:? (?:is )?(${QUANTITY})`],
   };
 
   /** Checks that both tables agree, and that values quoted in prose or charts appear in a table. */
@@ -138,11 +144,8 @@ export function lintReport(screenWidth) {
     for (const [metric, phrases] of Object.entries(PHRASES)) {
       const knownValues = values
         .filter(({ heading }) => heading.includes(metric))
-        .map(({ text }) => (/^(never|none seen)/.test(text) ? "0%" : extractQuantity(text)));
+        .map(({ text }) => (/^(never|0)( |$)/.test(text) ? "0%" : extractQuantity(text)));
       for (const text of prose) {
-        // Without the all-metrics table, most cases are omitted, but the summary may cite one.
-        if (!document.querySelector("#all-metrics") && /; (up|down) to /.test(text)) continue;
-
         for (const [, value] of phrases.flatMap((phrase) => [
           ...text.matchAll(new RegExp(phrase, "g")),
         ])) {

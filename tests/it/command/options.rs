@@ -59,7 +59,7 @@ error: 2 keys end with `ttl`
 /// A 5 s TTL is below both Workers KV's 30 s minimum and the preset's 10 s refresh-ahead window.
 /// The run must mark that row as disallowed instead of aborting.
 #[test]
-fn ttl_below_minimum_marks_row_as_disallowed() {
+fn ttl_below_minimum_marks_case_as_disallowed() {
     let summary = TestDir::empty()
         .file("s.toml", WORKLOAD)
         .edgelag("run s.toml --on workers-kv --vary ttl=5s,30s,60s")
@@ -67,12 +67,8 @@ fn ttl_below_minimum_marks_row_as_disallowed() {
         .exits(0)
         .stdout();
 
-    let forbidden: Vec<&str> = summary
-        .lines()
-        .filter(|line| line.starts_with("✗ TTL"))
-        .collect();
-    assert_eq!(forbidden.len(), 1, "{summary}");
-    assert!(forbidden[0].starts_with("✗ TTL 5 s"), "{summary}");
+    assert_eq!(summary.matches("✗ TTL").count(), 1, "{summary}");
+    assert!(summary.contains("✗ TTL 5 s"), "{summary}");
 }
 
 #[test]

@@ -79,13 +79,13 @@ fn assert_summaries_match(sample: &GeneratedScenario) -> bool {
     let json = compare("json").json();
     assert_eq!(json["summary"], Value::from(verdict.clone()));
 
-    let markdown = compare("markdown").stdout().replace('\\', "");
-    let items = markdown.lines().filter_map(|line| line.strip_prefix("- "));
-    assert_eq!(items.take(verdict.len()).collect::<Vec<_>>(), verdict);
+    let markdown = compare("markdown").stdout().replace(['\\', '*'], "");
+    let paragraphs = markdown.split("\n\n").skip(1).take(verdict.len());
+    assert_eq!(paragraphs.collect::<Vec<_>>(), verdict);
 
     verdict
         .iter()
-        .any(|line| !line.starts_with("No clear difference"))
+        .any(|line| !line.starts_with("In both cases"))
 }
 
 /// Checks the summaries of `cases` random comparisons and returns how many report a difference

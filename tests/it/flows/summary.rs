@@ -140,10 +140,10 @@ steps = [{ read = "kv", key = "index" }, { read = "kv", key = "product", by_vers
 "#;
     let summary = run_summary(scenario, "", 0);
     assert_eq!(
-        cell(&summary, "Failed flows of editor", "main cause"),
+        cell(&summary, "Failed flows of editor", "Main cause"),
         "request error"
     );
-    assert_ne!(cell(&summary, "Failed flows of users", "value"), "");
+    assert_ne!(cell(&summary, "Failed flows of users", ""), "");
 }
 
 #[test]
@@ -156,7 +156,8 @@ fn fault_phase_reports_its_own_failure_cause() {
         for = "10min""#};
     let lines = run_summary(&format!("{DEPLOYMENT}{fault}"), "", 0).lines;
     assert!(
-        lines[1].ends_with("during the fault: 100% (request error)"),
+        lines[1].starts_with("100% of flows of deploy fail during the fault")
+            && lines[1].ends_with("(cause: request error)"),
         "{lines:#?}"
     );
 }

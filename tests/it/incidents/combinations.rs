@@ -160,7 +160,7 @@ fn summary_mentions_shorter_outage_elsewhere() {
     let fault = "fault.f = { what.site-down.at = 'IAD', start = '60s', for = '2min' }";
     let run = run(&[PRIMARY, fault], "--set app.at=['IAD','FRA']");
     // Promotion takes 30 s, and the clients need another second to find the new primary.
-    run.line("120 s in Washington and up to 31 s elsewhere");
+    run.line("120 s in Washington (31 s at other locations)");
 }
 
 /// A cold start rejects about a third of the reads. A long overlapping incident must not dilute

@@ -225,7 +225,7 @@ fn metric_values_agree_across_outputs() {
             let entry = run.metric("", name);
             assert_eq!(check["value"], entry["value"], "seed {seed}: {check}");
             assert_in_csv(&run, entry);
-            assert_in_summary_and_tiles(&run, entry);
+            assert_in_summary(&run, entry);
         }
         assert_load_chart_reaches(
             &run,
@@ -249,40 +249,18 @@ fn assert_in_csv(run: &Run, entry: &Value) {
     );
 }
 
-fn assert_in_summary_and_tiles(run: &Run, entry: &Value) {
+fn assert_in_summary(run: &Run, entry: &Value) {
     let key = metric_key(entry);
     let value = entry["value"].as_f64().unwrap();
     let label = capitalized(&key.label());
 
-    let mut rows = run.summary.tables.iter().flat_map(|table| &table.rows);
-    let cell_text = &rows
-        .find(|row| row.mark.is_some() && row.name.starts_with(&label))
-        .unwrap()
-        .cells[0]
-        .text;
     // The summary prints extra digits when a value is close to its threshold.
-    let is_rounded_value =
-        *cell_text == amount(key, value) || *cell_text == precise(key.unit(), value);
-    assert!(is_rounded_value || value == 0.0, "{entry}\n{}", run.text());
-
-    for line in run
-        .summary
-        .lines
-        .iter()
-        .filter(|line| line.starts_with(&format!("FAIL: {}", key.label())))
-    {
-        assert!(line.contains(cell_text), "{}", run.text());
-    }
-
-    let manifest = run.dir.json("out/run.json");
-    let mut tiles = manifest["illustrations"]["tiles"]
-        .as_array()
-        .unwrap()
-        .iter();
-    let tile = tiles
-        .find(|tile| tile["label"].as_str().unwrap().starts_with(&label))
-        .unwrap();
-    assert_eq!(tile["value"]["text"], *cell_text);
+    let texts = [amount(key, value), precise(key.unit(), value)];
+    let mut rows = run.summary.tables.iter().flat_map(|table| &table.rows);
+    let row = rows.find(|row| row.name.starts_with(&label)).unwrap();
+    let mut verdicts = row.cells.iter().filter(|cell| cell.mark.is_some());
+    let has_value = verdicts.any(|cell| texts.iter().any(|text| cell.text.starts_with(text)));
+    assert!(has_value || value == 0.0, "{entry}\n{}", run.text());
 }
 
 /// The table has the busiest minute, so the chart may show a shorter and higher peak.

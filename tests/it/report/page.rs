@@ -100,8 +100,8 @@ fn two_way_sweep_lists_all_cases() {
     let page = dir.text("out/report.html");
 
     assert!(!plain_text(&page).contains("-v "));
-    let section = between(&page, r#"id="all-metrics""#, "</table>")[0];
-    assert_eq!(section.matches(r#"scope="row""#).count(), 4 * 3);
+    let section = between(&page, r#"id="all-metrics""#, "</details>")[0];
+    assert_eq!(section.matches(", R=").count(), 4 * 3);
 }
 
 #[test]
@@ -168,25 +168,6 @@ fn assumptions_come_only_from_store_preset_and_its_bases() {
             .unwrap()
             .contains("presets etcd-serializable")
     );
-}
-
-#[test]
-#[ignore = "slow"]
-fn page_merges_split_terminal_tables() {
-    let scenario =
-        "require = ['read.p50 < 9s', 'read.p99 < 9s', 'write.p50 < 9s', 'write.p99 < 9s', \
-            'error_rate < 0.1%', 'utilization < 85%']
-        namespace.kv = { keys = 1000, replicas = ['IAD'], concurrency = 4, service = '2ms' }
-        client.app = { at = 'ORD', reads = '500/s', writes = '50/s' }";
-    let dir = TestDir::empty().file("s.toml", scenario);
-    let run = dir.edgelag("run s.toml -o out --trials 2 --vary concurrency=2,4");
-    let text = run.run().stdout();
-    assert!(text.matches("\n─").count() > 1, "{text}");
-
-    let page = dir.text("out/report.html");
-    let section = between(&page, r#"id="table""#, "</details>")[0];
-    assert_eq!(section.matches("<table").count(), 1);
-    assert!(section.contains("Read errors") && section.contains("Utilization"));
 }
 
 #[test]

@@ -6,7 +6,7 @@ use serde_json::Value;
 use edgelag_test_support::pictures;
 
 use crate::edgelag::TestDir;
-use crate::summaries::stored_summary;
+use crate::summaries::{cell, stored_summary};
 
 /// A single-replica store with exponential read times (mean 10 ms) and constant 30 ms writes.
 const EXPONENTIAL: &str = r#"
@@ -134,11 +134,8 @@ fn staleness_decays_linearly_on_linear_axis() {
 #[test]
 fn report_uses_median_to_show_cache_benefit() {
     let scenario = include_str!("visuals/cache-looks-slow.toml");
-    let lines = stored_summary(&run(scenario, "")).lines;
-    assert!(
-        lines[1].starts_with("Read latency p50: ") && lines[1].contains(" 4."),
-        "{lines:#?}"
-    );
+    let summary = stored_summary(&run(scenario, ""));
+    assert!(cell(&summary, "Read latency p50", "cached").starts_with("4."));
 
     let extra_variants = indoc! {"
         [variant.longer]
@@ -583,10 +580,12 @@ fn partition_does_not_appear_to_improve_latency() {
     let fault = "[fault.f]\nwhat.partition.at = ['SIN', 'NRT']\nstart = '20s'\nfor = '30s'";
     let dir = run(&(GLOBAL.replace("writes = \"20/s\"", "") + fault), "");
 
-    let page = dir.text("out/report.html");
-    let (first_screen, _) = page.split_once("<table").unwrap();
-    assert!(first_screen.contains("Read errors"));
-    assert!(!first_screen.contains("Read latency"));
+    let lines = stored_summary(&dir).lines;
+    assert!(
+        lines[0].starts_with("Reads are down for 30 s"),
+        "{lines:#?}"
+    );
+    assert!(!lines.concat().contains("down from"), "{lines:#?}");
 }
 
 #[test]

@@ -40,7 +40,7 @@ fn assert_deterministic(text: &str) {
 
     // When threads outnumber trials, each trial's keys are split across threads.
     for threads in [1, 16] {
-        let command = dir.edgelag(&format!("run s.toml --threads {threads}"));
+        let command = dir.edgelag(&format!("run s.toml -v --threads {threads}"));
         assert!(command.run().exits(0).stdout().contains(" sampled"));
         assert!(dir.results("results/s") == expected, "{threads} threads");
     }

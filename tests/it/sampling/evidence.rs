@@ -7,7 +7,7 @@ use edgelag_test_support::lab;
 
 use crate::edgelag::TestDir;
 use crate::report::page;
-use crate::summaries::{cell, run_summary, setup, stored_summary};
+use crate::summaries::{cell, run_summary};
 
 /// A scenario that reads each key every 10 s on average. That's too rare to trigger hot-key read
 /// sampling, so all reads have roughly equal weight.
@@ -91,8 +91,11 @@ fn all_formats_disclose_sampling() {
     assert!(sample.contains(" keys sampled over "), "{sample}");
     assert!(sample.contains(" s of each trial"), "{sample}");
 
-    let summary = stored_summary(&dir);
-    assert!(summary.to_markdown(&[]).contains(sample));
+    let verbose = dir
+        .edgelag("run s.toml -v --format markdown")
+        .run()
+        .exits(0);
+    assert!(verbose.stdout().contains(sample), "{}", verbose.stdout());
     assert!(page::plain_text(&dir.text("out/report.html")).contains(sample));
 
     let check_output = dir.edgelag("check s.toml").run().exits(0);
@@ -106,7 +109,7 @@ fn all_formats_disclose_sampling() {
 #[test]
 fn summary_says_sampling_varies_by_case() {
     let summary = run_summary(CACHED, "--vary ttl=1s,20s --trials 2", 0);
-    let line = setup(&summary, "Run");
+    let line = &summary.trials.text;
     assert!(line.contains('–') && line.contains(" sampled"), "{line}");
 }
 
@@ -122,7 +125,7 @@ fn sampled_max_staleness_reports_bounds() {
     );
     let max_staleness = |scenario: &str| {
         let summary = run_summary(scenario, "--require staleness.max<1ms", 1);
-        cell(&summary, "Max staleness", "value").to_owned()
+        cell(&summary, "Max staleness", "").to_owned()
     };
     assert!(max_staleness(&with_clocks).starts_with('≥'));
 
@@ -179,7 +182,7 @@ fn example_stale_read_shows_dominant_cause() {
         dir.edgelag(&command).run().exits(0);
 
         let page = page::plain_text(&dir.text("out/report.html"));
-        assert!(page.contains("are stale (edge cache)"), "{page}");
+        assert!(page.contains("(cause: edge cache)"), "{page}");
         assert!(page.contains("because an edge cache still has"), "{page}");
     }
 }
@@ -230,7 +233,7 @@ fn overloaded_sample_never_passes() {
     assert!(
         overloaded
             .stdout()
-            .contains("FAIL: overload, the servers of IAD")
+            .contains("FAIL: the servers of IAD can't keep up")
     );
     dir.edgelag("run s.toml -o out --set site.db.concurrency=200")
         .run()

@@ -124,7 +124,7 @@ fn percentile_with_few_samples_reports_lower_bound() {
 
     let dir = TestDir::empty().file("s.toml", scenario);
     let output = dir.edgelag(&format!("run s.toml -o out {options}")).run();
-    assert!(output.stdout().contains("95% CI ≥"), "{}", output.stdout());
+    assert!(output.stdout().contains("✗  ≥"), "{}", output.stdout());
     assert_eq!(dir.table("out/thresholds.csv")[0]["ci_hi"], "1e999");
 }
 

@@ -1,5 +1,6 @@
 //! Property tests for invariants that every run summary must satisfy.
 
+use regex_lite::Regex;
 use unicode_width::UnicodeWidthStr;
 
 use edgelag_report::{RunSummary, SummaryTable, TableColumn};
@@ -9,15 +10,21 @@ use edgelag_test_support::generator::{GeneratedScenario, Scenarios};
 use super::stored_summary;
 use crate::edgelag::{TableRow, TestDir};
 
-/// The problems that a summary must flag, as `(metric, label, lowest value that must be reported)`.
-const ALERTS: [(&str, &str, f64); 6] = [
-    ("error_rate", "errors", 0.01),
-    ("not_found", "not-found reads", 0.01),
-    ("lost_updates", "lost updates", 0.01),
-    ("flow_failures", "failed flows", 0.01),
-    ("lost_writes", "lost writes", f64::MIN_POSITIVE),
-    ("utilization", "utilization", 0.9),
+/// The metrics that show errors or loss, as `(name in summary.csv, label)`.
+const FAILURES: [(&str, &str); 6] = [
+    ("error_rate", "errors"),
+    ("longest_outage", "downtime"),
+    ("failed_requests", "failed"),
+    ("lost_updates", "lost updates"),
+    ("flow_failures", "failed flows"),
+    ("lost_writes", "lost writes"),
 ];
+
+/// Matches the numbers in a headline that are settings, names, or advice rather than measurements.
+const EXEMPT: &str = r"(?x)
+    must\ be\ [^;)]* | (seed|traffic)\ [\d.]+x?(\ to\ [\d.]+x?)? | \d+\ others | --effort\ \d+
+    | (\d+\ of\ )?\d+\ (cases|locations) | [\d.]+%\ of\ the\ keys | 95%\ CI | does\ not\ allow\ .*
+    | `[^`]*` | [A-Za-z][A-Za-z_-]*[.\#]?\d[\w.]*";
 
 fn scenarios() -> Scenarios {
     let thresholds = [
@@ -27,6 +34,8 @@ fn scenarios() -> Scenarios {
     let sweeps = [
         "sweep.seed = [1, 2]",
         "sweep.traffic = ['0.5x', '1x', '2x']",
+        // Too many cases for one column each.
+        "sweep.seed = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10]",
     ];
     Scenarios::all_settings().trials(2..=3).with(all([
         maybe(30, one_of(thresholds.map(fields))),
@@ -35,55 +44,21 @@ fn scenarios() -> Scenarios {
     ]))
 }
 
-/// Returns a label for each alert that the `summary.csv` rows trigger, either overall or in any
-/// phase.
-fn expected_alerts(rows: &[TableRow]) -> Vec<&'static str> {
-    let triggers_alert = |row: &TableRow, metric: &str, min_value: f64| {
-        let is_aggregate = match metric {
-            "utilization" | "lost_writes" => true,
-            // Check reads only. The summary pools all write types, so a single type's rate can
-            // exceed the pooled rate.
-            "error_rate" => row["stat"] == "rate" && row["op"] == "read" && row["location"] == "*",
-            _ => row["stat"] == "rate" && row["location"] == "*",
-        };
-        row["metric"] == metric && is_aggregate && row["value"].parse::<f64>().unwrap() >= min_value
+/// Returns the label of each failure that the `summary.csv` rows show, overall or in any phase.
+fn observed_failures(rows: &[TableRow]) -> Vec<&'static str> {
+    let is_observed = |metric: &str| {
+        rows.iter().any(|row| {
+            row["metric"] == metric && row["location"] == "*" && row["value"].parse() != Ok(0.0)
+        })
     };
-
-    let mut alerts = ALERTS.to_vec();
-    alerts.retain(|&(metric, _, min_value)| {
-        rows.iter()
-            .any(|row| triggers_alert(row, metric, min_value))
-    });
-    alerts.into_iter().map(|(_, label, _)| label).collect()
+    let observed = FAILURES.iter().filter(|(metric, _)| is_observed(metric));
+    observed.map(|&(_, label)| label).collect()
 }
 
-/// Extracts the metric values from a summary line. Skips case names (before the first colon) and
-/// limits, intervals, bounds, and factors (in parentheses).
-fn reported_values(line: &str) -> Vec<String> {
-    // For an outage, extract only the duration. The line's rate and count cover just the affected
-    // locations, so they don't appear in the table.
-    if let Some((_, duration)) = ["down for ", "fail for ", "stall for "]
-        .iter()
-        .find_map(|verb| line.split_once(verb))
-    {
-        return Vec::from_iter(duration.split(' ').next().map(str::to_owned));
-    }
-
-    let (_, values) = line.split_once(": ").unwrap_or(("", line));
-    let outside_parens = values
-        .split('(')
-        .map(|part| part.rsplit(')').next().unwrap_or(part));
-
-    let words = outside_parens.flat_map(|part| part.split([' ', '–']));
-    let numbers =
-        words.filter(|word| word.starts_with(|c: char| c.is_ascii_digit()) && !word.ends_with('x'));
-    numbers
-        .map(|number| {
-            number
-                .trim_end_matches(|c: char| !c.is_ascii_digit())
-                .to_owned()
-        })
-        .collect()
+fn numbers(text: &str) -> Vec<String> {
+    let number = Regex::new(r"\d+(,\d{3})*(\.\d+)?").unwrap();
+    let matches = number.find_iter(text);
+    matches.map(|it| it.as_str().to_owned()).collect()
 }
 
 /// Cuts namespace timeouts to 1 µs if they exceed 1,000 times the trial duration. Returns `None` if
@@ -104,7 +79,7 @@ fn with_scaled_timeouts(scenario: &GeneratedScenario) -> Option<GeneratedScenari
     scaled
 }
 
-/// Runs `scenario`, asserts the summary invariants, and returns the number of alerts it checked.
+/// Runs `scenario`, asserts the summary invariants, and returns the number of failures it checked.
 fn assert_valid_summary(scenario: &GeneratedScenario) -> usize {
     let mut dir = TestDir::empty().file("s.toml", scenario.text());
     for (name, content) in scenario.files() {
@@ -121,35 +96,43 @@ fn assert_valid_summary(scenario: &GeneratedScenario) -> usize {
     assert!(text.lines().all(|line| line.width() <= 100), "{text}");
 
     let summary: RunSummary = stored_summary(&dir);
-    assert!((1..=3).contains(&summary.lines.len()), "{text}");
-    let tables: String = summary.tables.iter().map(SummaryTable::to_text).collect();
+    assert!((1..=2).contains(&summary.lines.len()), "{text}");
+    assert!(summary.tables.iter().all(SummaryTable::fits), "{text}");
 
-    for line in summary.lines.iter().filter(|line| !line.contains(" cases")) {
-        let has_blocker = ["overload", "does not allow", "sample=off"]
-            .iter()
-            .any(|phrase| line.contains(phrase));
-        for number in reported_values(line).iter().filter(|_| !has_blocker) {
-            // A range may start at 0, which the table renders as "none seen".
-            let is_spelled_out = number == "0" && tables.contains("none seen");
+    let rows = summary.tables.iter().flat_map(|table| &table.rows);
+    let columns = summary.tables.iter().flat_map(|table| &table.columns);
+    let cells = rows.clone().flat_map(|row| &row.cells);
+    let values: Vec<String> = cells.flat_map(|cell| numbers(&cell.text)).collect();
+    let exempt = Regex::new(EXEMPT).unwrap();
+    for line in &summary.lines {
+        for number in numbers(&exempt.replace_all(line, "")) {
+            // A range may start at 0, which the table can render as "never".
             assert!(
-                is_spelled_out || tables.contains(number),
+                number == "0" || values.contains(&number),
                 "no {number} in the table:\n{text}"
             );
         }
     }
 
     let verdict = summary.lines[0].split(':').next();
-    let marks: String = summary
-        .tables
-        .iter()
-        .flat_map(|table| &table.rows)
-        .map(edgelag_report::TableRow::marked_name)
-        .collect();
-    assert!(verdict != Some("PASS") || marks.contains('✓'), "{text}");
+    assert!(
+        verdict != Some("PASS") || text.contains('✓') && !text.contains('✗'),
+        "{text}"
+    );
     assert!(
         verdict != Some("INCONCLUSIVE") || !text.contains('▶'),
         "{text}"
     );
+
+    let labels = rows.map(|row| row.name.clone());
+    let labels: String = labels
+        .chain(columns.map(TableColumn::full_heading))
+        .collect();
+    let labels = labels.to_lowercase();
+    for threshold in &scenario.case().thresholds {
+        let label = threshold.selector.metric.label();
+        assert!(labels.contains(&label), "no {label} in the table:\n{text}");
+    }
 
     // A run with an overloaded link produces no estimates.
     if !dir.join("out/summary.csv").exists() {
@@ -157,23 +140,29 @@ fn assert_valid_summary(scenario: &GeneratedScenario) -> usize {
         return 0;
     }
 
-    let columns = summary.tables.iter().flat_map(|table| &table.columns);
-    let labels =
-        (marks + &columns.map(TableColumn::full_heading).collect::<String>()).to_lowercase();
-    let alerts = expected_alerts(&dir.table("out/summary.csv"));
-    for alert in &alerts {
-        assert!(labels.contains(alert), "no {alert} in the table:\n{text}");
+    let mut failures = observed_failures(&dir.table("out/summary.csv"));
+    // With one row per case, there is only room for the most severe sign of an outage.
+    if summary.tables[0]
+        .rows
+        .iter()
+        .any(|row| row.name.starts_with("seed"))
+    {
+        let has_downtime = failures.contains(&"downtime");
+        failures.retain(|&label| label != "failed" && !(has_downtime && label == "errors"));
     }
-    alerts.len()
+    for label in &failures {
+        assert!(labels.contains(label), "no {label} in the table:\n{text}");
+    }
+    failures.len()
 }
 
 #[test]
 #[ignore = "slow"]
-fn summary_matches_table_lists_all_alerts_and_fits_100_columns() {
-    let mut alert_count = 0;
+fn headline_matches_table_that_shows_all_failures_and_fits_100_columns() {
+    let mut failure_count = 0;
     scenarios().check(100, |scenario| {
-        alert_count +=
+        failure_count +=
             assert_valid_summary(with_scaled_timeouts(scenario).as_ref().unwrap_or(scenario));
     });
-    assert!(alert_count > 30, "only {alert_count} harms");
+    assert!(failure_count > 30, "only {failure_count} failures");
 }

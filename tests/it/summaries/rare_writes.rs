@@ -5,7 +5,7 @@
 
 use indoc::indoc;
 
-use super::run_summary;
+use super::{cell, run_summary};
 use crate::edgelag::TestDir;
 
 /// A shop that sees about four flag writes across all trials. Flag reads hit a cache, while
@@ -146,11 +146,8 @@ fn failed_thresholds_name_their_namespace() {
         "{lines:#?}"
     );
     assert_eq!(
-        lines[1..],
-        [
-            "FAIL: read latency p90 in settings 200 ms (must be < 50 ms)",
-            "FAIL: read latency p50 in settings 200 ms (must be < 100 ms)"
-        ]
+        lines[1],
+        "FAIL: read latency p90 in settings is 200 ms (must be < 50 ms)"
     );
 }
 
@@ -159,13 +156,8 @@ fn failed_thresholds_name_their_namespace() {
 #[test]
 fn table_shows_namespace_affected_by_sweep() {
     let summary = run_summary(SHOP, "--vary ttl=1s,10s --set network.rtt.constant=1ms", 0);
-    let table = &summary.tables[0];
-    let mut headings = table.columns.iter().map(|column| &column.heading);
-    let column = headings.position(|heading| heading == "Origin requests in flags");
-    let column = column.unwrap_or_else(|| panic!("{}", summary.to_text(&[])));
-
-    for (row, expected) in table.rows.iter().zip([0.667, 0.095]) {
-        let text = row.cells[column].text.trim_end_matches("/s");
+    for (case, expected) in [("TTL 1 s", 0.667), ("TTL 10 s", 0.095)] {
+        let text = cell(&summary, "In flags: Origin requests", case).trim_end_matches("/s");
         let actual: f64 = text.parse().unwrap();
         assert!((actual / expected - 1.0).abs() < 0.05, "{actual}");
     }

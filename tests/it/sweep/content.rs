@@ -157,7 +157,8 @@ error: shard/trials.edgelag contains 2 trials from a different scenario, seed or
 "#]]);
 }
 
-/// A 100-point TTL sweep must print the stale rate trend and only the best 20 cases.
+/// A 100-point TTL sweep must print the range of the stale rate, and only the best cases and those that the
+/// headline quotes.
 #[test]
 #[ignore = "slow"]
 fn long_sweep_prints_trend_and_truncated_table() {
@@ -166,7 +167,9 @@ fn long_sweep_prints_trend_and_truncated_table() {
     let dir = TestDir::empty().file("s.toml", format!("{scenario}[sweep]\n{axis}\n"));
     let text = dir.edgelag("run s.toml").run().exits(0).stdout();
     assert!(
-        text.contains("TTL 50 ms → 5 s: stale reads ") && text.contains("Best 20 of 100"),
+        text.contains("with TTL 50 ms\n")
+            && text.contains(" of 100 cases")
+            && text.lines().count() < 45,
         "{text}"
     );
 }

@@ -301,8 +301,8 @@ fn every_format_flags_partial_results() {
     dir.edgelag("run s.toml --shard 1/2").run().exits(0);
 
     let notice = "Partial results: only 6 of 12 trials have finished";
-    assert!(partial_report(&dir, "human").contains(&format!("Summary\n  {notice}")));
-    assert!(partial_report(&dir, "markdown").contains(&format!("\n\n- {notice}")));
+    assert!(partial_report(&dir, "human").contains(&format!("\n\n{notice}\n")));
+    assert!(partial_report(&dir, "markdown").contains(&format!("\n\n**{notice}**")));
 
     let json: serde_json::Value = serde_json::from_str(&partial_report(&dir, "json")).unwrap();
     assert!(json["partial"] == true && json["summary"][0] == notice);

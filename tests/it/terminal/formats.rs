@@ -72,7 +72,7 @@ fn markdown_includes_summary_and_tables() {
         .run()
         .exits(1)
         .stdout();
-    assert!(text.contains("\n- FAIL: read latency p50 "), "{text}");
+    assert!(text.contains("\n**FAIL: read latency p50 "), "{text}");
     assert_text(text, stored("terminal/markdown"));
 }
 

@@ -90,7 +90,7 @@ fn outage_does_not_mask_stale_reads() {
     let dir = TestDir::empty().file("s.toml", text);
     let stdout = dir.edgelag("run s.toml").run().exits(1).stdout();
     assert!(
-        stdout.contains("FAIL: stale reads after the fault"),
+        stdout.contains("FAIL: ") && stdout.contains("of reads are stale after the fault"),
         "{stdout}"
     );
     assert!(stdout.contains("must be < 4%"), "{stdout}");

@@ -50,7 +50,7 @@ class Results:
 
     @property
     def headline(self) -> str:
-        """The summary text, covering the verdict, worst impact, and main findings."""
+        """The headline, and the line that explains it or gives the next metric."""
         return "\n".join(printable(line) for line in self._stored_summary().get("lines", []))
 
     @property
@@ -142,15 +142,11 @@ class Results:
             return []
         overview = tables[0]
 
-        headings = [overview.get("corner", "")]
-        for column in overview["columns"]:
-            parts = [column["heading"], column.get("period")]
-            headings.append(" ".join(part for part in parts if part))
-
-        rows = [headings]
+        headings = [column["heading"] for column in overview["columns"]]
+        rows = [[overview.get("corner", ""), *headings]]
         for row in overview["rows"]:
-            cells = [cell["text"] for cell in row["cells"]]
-            rows.append([row["name"], *cells])
+            name = ": ".join(part.strip() for part in [row.get("group"), row["name"]] if part)
+            rows.append([name, *(cell["text"] for cell in row["cells"])])
         return rows
 
     def __repr__(self) -> str:

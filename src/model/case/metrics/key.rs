@@ -5,7 +5,7 @@ use std::fmt;
 use edgelag_base::Failure;
 
 use super::{
-    Aggregation, AlertLevel, METRICS, MetricDefinition, MetricName, OpLabel, Polarity, Stat,
+    Aggregation, METRICS, MetricDefinition, MetricName, OpLabel, Polarity, Severity, Stat,
     TimeCoverage, Unit,
 };
 use crate::case::FlowFailure;
@@ -58,20 +58,6 @@ impl MetricKey {
     pub const FLOW_CHANGES: Self = Self::for_all_ops(MetricName::FlowChanges, Stat::Rate);
     pub const FLOW_P50: Self = Self::flow_time(Stat::P50);
     pub const FLOW_P99: Self = Self::flow_time(Stat::P99);
-
-    /// The metrics that a summary shows when the scenario requests none.
-    pub const DEFAULTS: [Self; 10] = [
-        Self::FLOW_FAILURES,
-        Self::STALE_RATE,
-        Self::READ_P50,
-        Self::READ_P99,
-        Self::WRITE_P99,
-        Self::HIT_RATIO,
-        Self::ORIGIN_REQUESTS,
-        Self::UTILIZATION,
-        Self::MONTHLY_COST,
-        Self::MAX_STALENESS,
-    ];
 
     pub const fn new(op: OpKind, name: MetricName, stat: Stat) -> Self {
         Self {
@@ -220,23 +206,25 @@ impl MetricKey {
         }
     }
 
-    /// Returns the level at which this metric raises an alert in summaries, if any.
-    pub fn alert_level(self) -> Option<AlertLevel> {
-        // If one cause reaches the alert level, so does the total, so only alert on the total.
-        if self.stat.is_cause() {
-            return None;
-        }
-        self.definition().alert_level
+    pub fn severity(self) -> Severity {
+        self.definition().severity
+    }
+
+    /// Returns true if the metric measures work that failed or was lost, so that any value above
+    /// zero is a problem.
+    pub fn counts_failures(self) -> bool {
+        (Severity::LostWrites..=Severity::LostUpdates).contains(&self.severity())
     }
 
     /// Returns the noise floor, in the key's unit. Reports treat smaller values as negligible.
     pub fn floor(self) -> f64 {
         const ONE_MILLISECOND: f64 = 0.001;
+        const ONE_PERCENT: f64 = 0.01;
 
-        match (self.alert_level(), self.unit()) {
-            (Some(level), _) => level.min_fraction(),
-            (None, Unit::Seconds) => ONE_MILLISECOND,
-            (None, _) => 0.0,
+        match self.unit() {
+            Unit::Seconds => ONE_MILLISECOND,
+            Unit::Fraction if self.counts_failures() && !self.stat.is_cause() => ONE_PERCENT,
+            _ => 0.0,
         }
     }
 

@@ -52,27 +52,29 @@ pub enum Aggregation {
     Sum,
 }
 
-/// The level at which summaries flag a metric, even if the user didn't request it. A threshold on
-/// the metric takes precedence.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum AlertLevel {
-    /// Alerts on any occurrence.
-    Any,
-    /// Alerts at 1% or more.
-    OnePercent,
-    /// Alerts at 90% or more, where queueing delay climbs steeply.
-    Saturation,
-}
-
-impl AlertLevel {
-    /// Returns the smallest fraction that raises an alert, strictly between 0 and 1.
-    pub fn min_fraction(self) -> f64 {
-        match self {
-            AlertLevel::Any => f64::MIN_POSITIVE,
-            AlertLevel::OnePercent => 0.01,
-            AlertLevel::Saturation => 0.9,
-        }
-    }
+/// How much a metric matters to a reader, most severe first. A summary's headline reports the most
+/// severe metric that has something to show.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub enum Severity {
+    /// Applies only if the system never recovers.
+    NoRecovery,
+    /// Applies only if closed-loop clients lose over half of their throughput.
+    Collapse,
+    /// Applies only if demand exceeds capacity.
+    Overload,
+    LostWrites,
+    Downtime,
+    Errors,
+    FailedFlows,
+    LostUpdates,
+    StaleReads,
+    NotFound,
+    HitRatio,
+    OriginRequests,
+    Cost,
+    Latency,
+    /// All other metrics, and those whose condition doesn't hold.
+    Minor,
 }
 
 /// The kind of event that counts as one independent sample when estimating a fraction.
@@ -121,8 +123,7 @@ pub struct MetricDefinition {
     pub aggregation: Aggregation,
     /// The direction that counts as better when comparing values.
     pub polarity: Polarity,
-    /// The level that raises an alert, or `None` if the metric never alerts.
-    pub alert_level: Option<AlertLevel>,
+    pub severity: Severity,
     /// The event that counts as one independent sample. Applies only to fractions.
     pub independence_unit: IndependenceUnit,
     /// Whether the metric describes flows, which can span namespaces. Flow metrics are attributed

@@ -9,7 +9,7 @@ use std::fmt;
 use super::IndependenceUnit::{Bursts, Changes, Fetches, Operations, Trials, Writes};
 use super::Stat::{Max, Mean, P50, P90, P95, P99, P99_9, P99_99, PerIncident, PerMonth, Rate};
 use super::{
-    Aggregation, AlertLevel, IndependenceUnit, MetricDefinition, OpLabel, Polarity, Prerequisite,
+    Aggregation, IndependenceUnit, MetricDefinition, OpLabel, Polarity, Prerequisite, Severity,
     Stat, TestedBy, TimeCoverage, Unit,
 };
 use crate::cache::Tier;
@@ -99,7 +99,7 @@ const fn with_defaults(id: MetricName, name: &'static str, unit: Unit) -> Metric
         ops: &[],
         aggregation: Aggregation::Worst,
         polarity: Polarity::Neither,
-        alert_level: None,
+        severity: Severity::Minor,
         independence_unit: Trials,
         is_flow_metric: false,
         counts_traffic: false,
@@ -236,11 +236,8 @@ impl MetricDefinition {
         }
     }
 
-    const fn alert(self, level: AlertLevel) -> MetricDefinition {
-        MetricDefinition {
-            alert_level: Some(level),
-            ..self.lower_is_better()
-        }
+    const fn severity(self, severity: Severity) -> MetricDefinition {
+        MetricDefinition { severity, ..self }
     }
 
     /// Sets which events count as independent observations when estimating a ratio.
@@ -333,7 +330,7 @@ metrics! {
         .requires(Nothing)
         .tested_by(AnyTraffic)
         .combine(Aggregation::Pooled)
-        .alert(AlertLevel::OnePercent),
+        .severity(Severity::Errors),
 
     Retries = failure_metric("retries", Count, MEAN, ANY)
         .labeled("retries")
@@ -355,7 +352,8 @@ metrics! {
         .tested_by(AnyTraffic)
         .combine(Aggregation::Sum)
         .counts_traffic()
-        .higher_is_better(),
+        .higher_is_better()
+        .severity(Severity::Collapse),
 
     StaleRate = anomaly_metric("stale_rate", Fraction, RATE, READ_OR_UPDATE)
         .labeled("stale reads")
@@ -364,7 +362,8 @@ metrics! {
              started"
         )
         .requires(Nothing)
-        .tested_by(Writes),
+        .tested_by(Writes)
+        .severity(Severity::StaleReads),
 
     NotFound = global_only("not_found", Fraction, RATE, READ)
         .labeled("not-found reads")
@@ -372,7 +371,8 @@ metrics! {
         .requires(Nothing)
         .tested_by(AnyTraffic)
         .independent_events(Writes)
-        .alert(AlertLevel::OnePercent),
+        .lower_is_better()
+        .severity(Severity::NotFound),
 
     AheadRate = global_and_per_location("ahead_rate", Fraction, RATE, READ_OR_UPDATE)
         .labeled("uncommitted reads")
@@ -398,7 +398,8 @@ metrics! {
         )
         .requires(Nothing)
         .tested_by(Writes)
-        .lower_is_better(),
+        .lower_is_better()
+        .severity(Severity::StaleReads),
 
     Latency = global_only("latency", Seconds, LATENCIES, ANY_OR_ALL_WRITES)
         .labeled("latency")
@@ -407,7 +408,8 @@ metrics! {
         .tested_by(AnyTraffic)
         .combine(Aggregation::Pooled)
         .at_locations(PER_LOCATION_LATENCIES)
-        .lower_is_better(),
+        .lower_is_better()
+        .severity(Severity::Latency),
 
     LostUpdates = anomaly_metric("lost_updates", Fraction, RATE, UPDATE)
         .labeled("lost updates")
@@ -417,7 +419,7 @@ metrics! {
         )
         .requires(Nothing)
         .tested_by(Hazards)
-        .alert(AlertLevel::OnePercent),
+        .severity(Severity::LostUpdates),
 
     OverwrittenUpdates = anomaly_metric("overwritten_updates", Fraction, RATE, UPDATE)
         .labeled("overwritten updates")
@@ -437,7 +439,8 @@ metrics! {
         .tested_by(AnyTraffic)
         .counts_traffic()
         .independent_events(Fetches)
-        .higher_is_better(),
+        .higher_is_better()
+        .severity(Severity::HitRatio),
 
     CoalescedRatio = global_and_per_location("coalesced_ratio", Fraction, RATE, READ)
         .labeled("coalesced requests")
@@ -453,7 +456,8 @@ metrics! {
         .tested_by(AnyTraffic)
         .combine(Aggregation::Sum)
         .counts_traffic()
-        .lower_is_better(),
+        .lower_is_better()
+        .severity(Severity::OriginRequests),
 
     OriginBytes = global_and_per_location("origin_bytes", BytesPerSecond, RATE, READ)
         .labeled("origin bandwidth")
@@ -506,7 +510,8 @@ metrics! {
              the share that missed such a write"
         )
         .requires(Sessions)
-        .tested_by(WritesAndHazards),
+        .tested_by(WritesAndHazards)
+        .severity(Severity::StaleReads),
 
     MonotonicReadsViolations = anomaly_metric("monotonic_reads_violations", Fraction, RATE, READ)
         .labeled("monotonic-read violations")
@@ -515,7 +520,8 @@ metrics! {
              write to it, the share that returned an older version"
         )
         .requires(Sessions)
-        .tested_by(WritesAndHazards),
+        .tested_by(WritesAndHazards)
+        .severity(Severity::StaleReads),
 
     MonotonicWritesViolations =
         anomaly_metric("monotonic_writes_violations", Fraction, RATE, READ_OR_WRITE)
@@ -588,7 +594,8 @@ metrics! {
         .tested_by(Hazards)
         .coverage(TimeCoverage::SteadyCase)
         .independent_events(Bursts)
-        .alert(AlertLevel::Any),
+        .lower_is_better()
+        .severity(Severity::LostWrites),
 
     FreshAtCommit = global_only("fresh_at_commit", Fraction, RATE, READ)
         .labeled("fresh reads at commit")
@@ -619,7 +626,8 @@ metrics! {
         .coverage(TimeCoverage::Case)
         .combine(Aggregation::Sum)
         .counts_traffic()
-        .lower_is_better(),
+        .lower_is_better()
+        .severity(Severity::Cost),
 
     ByteHitRatio = global_and_per_location("byte_hit_ratio", Fraction, RATE, READ)
         .labeled("byte hit ratio")
@@ -662,7 +670,8 @@ metrics! {
         )
         .requires(Incidents)
         .tested_by(AnyTraffic)
-        .lower_is_better(),
+        .lower_is_better()
+        .severity(Severity::NoRecovery),
 
     LongestOutage = global_and_per_location("longest_outage", Seconds, PER_INCIDENT, READ_OR_WRITE)
         .labeled("downtime")
@@ -672,7 +681,8 @@ metrics! {
         )
         .requires(Incidents)
         .tested_by(AnyTraffic)
-        .lower_is_better(),
+        .lower_is_better()
+        .severity(Severity::Downtime),
 
     FailedRequests = global_only("failed_requests", Count, PER_INCIDENT, READ_OR_WRITE)
         .labeled("failed requests")
@@ -680,7 +690,8 @@ metrics! {
         .requires(Incidents)
         .tested_by(AnyTraffic)
         .combine(Aggregation::Sum)
-        .lower_is_better(),
+        .lower_is_better()
+        .severity(Severity::Errors),
 
     Utilization = resource_metric("utilization", Fraction, RATE)
         .labeled("utilization")
@@ -691,7 +702,8 @@ metrics! {
         .requires(Servers)
         .tested_by(AnyTraffic)
         .counts_traffic()
-        .alert(AlertLevel::Saturation),
+        .lower_is_better()
+        .severity(Severity::Overload),
 
     QueueWait = resource_metric("queue_wait", Seconds, &[Mean, P50, P99])
         .labeled("queue wait")
@@ -733,7 +745,8 @@ metrics! {
         .tested_by(AnyTraffic)
         .at_locations(FLOW_FAILURES)
         .independent_events(Changes)
-        .alert(AlertLevel::OnePercent),
+        .lower_is_better()
+        .severity(Severity::FailedFlows),
 
     FlowTime = flow_metric("flow_time", Seconds, FLOW_TIMES)
         .labeled("flow time")
@@ -756,7 +769,8 @@ metrics! {
         .requires(FlowFallbacks)
         .tested_by(AnyTraffic)
         .independent_events(Changes)
-        .alert(AlertLevel::OnePercent),
+        .lower_is_better()
+        .severity(Severity::NotFound),
 
     FlowChanges = flow_metric("flow_changes", PerSecond, RATE)
         .labeled("flow changes")

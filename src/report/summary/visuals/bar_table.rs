@@ -11,9 +11,9 @@ use crate::text::numbers::UNCERTAIN;
 
 pub(super) const NAME: &str = "comparison";
 
-/// Builds a bar chart from `table`. Returns `None` unless the table has one row per case.
+/// Builds a bar chart from `table`. Returns `None` if the table has no values.
 pub(super) fn chart(name: &str, table: &SummaryTable) -> Option<Chart> {
-    if !table.has_cases_as_rows {
+    if table.columns.iter().all(|column| column.is_text) {
         return None;
     }
 
@@ -56,9 +56,9 @@ pub(super) fn chart(name: &str, table: &SummaryTable) -> Option<Chart> {
 }
 
 fn heading(column: &TableColumn) -> String {
-    let threshold = column.threshold.replace(' ', "\u{a0}");
+    let note = column.note.replace(' ', "\u{a0}");
     TableColumn {
-        threshold,
+        note,
         ..column.clone()
     }
     .full_heading()
@@ -75,7 +75,7 @@ fn bar_row(row: &TableRow, columns: &[TableColumn]) -> BarRow {
 
 fn bar_cell(cell: &TableCell) -> BarCell {
     BarCell {
-        text: with_verdict(&cell.text.replace(" →", ", then"), cell.mark),
+        text: with_verdict(&cell.text, cell.mark),
         fails: cell.mark == Some(VerdictMark::Fail),
         gauge: cell.gauge,
     }

@@ -10,7 +10,8 @@ use edgelag_model::case::{
 use edgelag_scenario::text::escape;
 
 use crate::charts::values::{LabeledValue, Limit, bounds, round_for_chart};
-use crate::summary::matrix::{MetricMatrix, Series};
+use crate::summary::matrix::{MetricMatrix, Section, Series};
+use crate::summary::rows::MetricRole;
 use crate::summary::{DecidedRun, Verbosity, tables};
 use crate::text::format::capitalized;
 use crate::text::numbers::limit;
@@ -24,8 +25,11 @@ pub(super) struct ChartData<'a> {
 
 impl<'a> ChartData<'a> {
     pub(super) fn new(run: &'a DecidedRun<'a>) -> ChartData<'a> {
-        let mut matrix = MetricMatrix::new(run, Verbosity::Normal);
-        let rows = tables::rows(run, &matrix);
+        let mut matrix = MetricMatrix::by_case(run, Verbosity::Normal);
+        let rows = tables::visible_entries(run, &matrix);
+        matrix.series.retain(|series| {
+            series.section != Section::Normal && !matches!(series.role, MetricRole::Derived(_))
+        });
         matrix.merge_sides();
         ChartData { run, matrix, rows }
     }
@@ -97,8 +101,8 @@ impl<'a> ChartData<'a> {
         selection: impl Into<MetricSelector>,
     ) -> Option<MetricValue> {
         let selection = selection.into();
-        match self.matrix.find(&selection) {
-            Some(series) => series.cells[case].value.clone().ok(),
+        match self.matrix.position(&selection) {
+            Some(series) => self.matrix.series[series].cells[case].value.clone().ok(),
             None => self.run.candidate(case).value(selection).ok(),
         }
     }

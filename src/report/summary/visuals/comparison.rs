@@ -6,7 +6,6 @@ use std::cmp::Reverse;
 use itertools::Itertools;
 
 use edgelag_experiment::{Candidate, Status};
-use edgelag_model::case::{MetricSelector, Stat};
 use edgelag_scenario::Search;
 
 use super::chart_data::{ChartData, spaced_indices};
@@ -14,10 +13,10 @@ use crate::charts::heatmap::{Heatmap, HeatmapCell, MAX_SIDE};
 use crate::charts::setting::{SettingChart, SettingPoint};
 use crate::charts::values::AxisQuantity;
 use crate::charts::{Chart, Plot, Tone};
-use crate::summary::findings::spread_ratio;
-use crate::summary::matrix::{MetricRole, Series};
+use crate::summary::matrix::Series;
 use crate::summary::names::{CaseGrid, series_name, setting_name, with_space_before_unit};
-use crate::summary::{VerdictMark, with_nbsp};
+use crate::summary::rows::MetricRole;
+use crate::summary::{VerdictMark, topics, with_nbsp};
 use crate::text::format::capitalized;
 
 pub(super) const NAMES: [&str; 3] = ["comparison-1", "comparison-2", "comparison-3"];
@@ -71,9 +70,8 @@ fn with_names(charts: impl Iterator<Item = Chart>) -> Vec<Chart> {
     named.collect()
 }
 
-/// Ranks the metrics that distinguish `cases`: the objective, the most frequently failed
-/// thresholds, metrics that reach their alert level, and then the rest. Skips metrics that neither
-/// vary nor fail.
+/// Ranks the metrics that distinguish `cases`: the objective, the most frequently failed thresholds,
+/// and then the headline's topics. Skips metrics that neither vary nor fail.
 ///
 /// Falls back to the first metric with a value, since "no difference" is also a result.
 pub(super) fn deciding_metrics<'s>(data: &'s ChartData, cases: &[usize]) -> Vec<&'s Series<'s>> {
@@ -83,46 +81,28 @@ pub(super) fn deciding_metrics<'s>(data: &'s ChartData, cases: &[usize]) -> Vec<
             .filter(|&status| status == Some(Status::Fail))
             .count()
     };
-    // Treat percentiles of the same distribution as duplicates, unless the scenario requests them.
-    let dedup_key = |series: &Series| match series.role {
-        MetricRole::Default => MetricSelector {
-            metric: series.metric().with_stat(Stat::P50),
-            ..series.selector.clone()
-        },
-        _ => series.selector.clone(),
-    };
 
-    let measured_series = data
-        .matrix
-        .series
-        .iter()
-        .filter(|series| series.values().next().is_some());
-    let mut metrics: Vec<&Series> = Vec::new();
-    for series in measured_series.clone().sorted_by_key(|series| {
-        (
-            series.role != MetricRole::Objective,
-            Reverse(failures(series)),
-            !series.has_alert(),
-        )
-    }) {
-        if !series.varies() && failures(series) == 0 {
-            continue;
-        }
-        match metrics
-            .iter_mut()
-            .find(|other| dedup_key(other) == dedup_key(series))
-        {
-            None => metrics.push(series),
-            // Keep the percentile that varies most, to match the summary.
-            Some(current) if spread_ratio(series, cases) > spread_ratio(current, cases) => {
-                *current = series;
-            }
-            Some(_) => {}
-        }
-    }
+    let all = data.matrix.series.iter();
+    let measured = all.filter(|series| series.values().next().is_some());
+    let checked = measured
+        .clone()
+        .filter(|series| series.role.is_checked())
+        .sorted_by_key(|series| {
+            (
+                series.role != MetricRole::Objective,
+                Reverse(failures(series)),
+            )
+        });
+    let topics = topics::ranked(data.run, &data.matrix, cases).into_iter();
+    let topics = topics.filter(|topic| topic.differs || topic.is_requested());
 
+    let mut metrics = checked
+        .chain(topics.map(|topic| topic.series))
+        .filter(|series| series.varies() || failures(series) > 0)
+        .unique_by(|series| &series.selector)
+        .collect_vec();
     if metrics.is_empty() {
-        metrics.extend(measured_series.take(1));
+        metrics.extend(measured.take(1));
     }
     metrics
 }
@@ -250,10 +230,12 @@ fn heatmap(data: &ChartData, series: &Series, grid: &CaseGrid) -> Chart {
     let cell = |case: usize| {
         let value = series.cells[case].value.as_ref();
         let is_never = value.is_ok_and(|value| value.is_guaranteed && value.value() == 0.0);
-        let reason = if is_never { mechanism(data, case) } else { "" };
+        let reason = data.run.names.mechanism(case).filter(|_| is_never);
         HeatmapCell {
             value: data.cell(series, case),
-            remark: annotation(data, series, case).unwrap_or_else(|| reason.to_owned()),
+            remark: annotation(data, series, case)
+                .or(reason.map(str::to_owned))
+                .unwrap_or_default(),
             is_never,
             is_chosen: data.is_chosen(case),
         }
@@ -288,19 +270,6 @@ fn heatmap(data: &ChartData, series: &Series, grid: &CaseGrid) -> Chart {
             cells: rows.iter().map(row).collect(),
         }),
     }
-}
-
-/// Returns the case's replication mechanism, or an empty string if all cases use the same one.
-fn mechanism<'s>(data: &'s ChartData, case: usize) -> &'s str {
-    let subjects = &data.matrix.entries;
-    if subjects
-        .iter()
-        .map(|subject| &subject.mechanism)
-        .all_equal()
-    {
-        return "";
-    }
-    &subjects[case].mechanism
 }
 
 /// Returns a heatmap cell's annotation: why its value is missing, or its verdict unless that is a

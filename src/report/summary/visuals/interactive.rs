@@ -2,27 +2,30 @@
 //! changed since the previous run.
 
 use itertools::Itertools;
+use serde::{Deserialize, Serialize};
 
 use edgelag_model::case::{MetricKey, Polarity};
 use edgelag_model::topology::Location;
 
 use super::Visuals;
 use super::chart_data::ChartData;
-use super::single_run::{Tile, Trend, matrix_tiles};
 use crate::charts::Plot;
 use crate::charts::lines::{Domain, LegendEntry, Line, Lines, MAX_SERIES};
 use crate::charts::map::{Map, MapLocation};
 use crate::charts::values::LabeledValue;
-use crate::summary::DecidedRun;
 use crate::summary::matrix::MetricMatrix;
+use crate::summary::rows::MetricRole;
+use crate::summary::{DecidedRun, VerdictMark};
 use crate::text::format::capitalized;
 use crate::text::names::city;
+use crate::text::numbers::limit;
 
 /// A value counts as changed if its old and new confidence intervals are more than this factor
 /// apart. The margin absorbs noise in maxima, which have no interval.
 const MIN_CHANGE_FACTOR: f64 = 1.05;
 
-const FIXED_TILES: [MetricKey; 10] = [
+const FIXED_TILES: [MetricKey; 11] = [
+    MetricKey::FLOW_FAILURES,
     MetricKey::STALE_RATE,
     MetricKey::MAX_STALENESS,
     MetricKey::READ_ERROR_RATE,
@@ -35,24 +38,61 @@ const FIXED_TILES: [MetricKey; 10] = [
     MetricKey::MONTHLY_COST,
 ];
 
-impl Visuals {
-    /// Builds visuals with the same set of tiles regardless of the results. A normal report omits
-    /// zero error rates, which would hide that an edit fixed the errors.
-    pub(crate) fn with_fixed_tiles(run: &DecidedRun) -> Visuals {
-        let mut visuals = Visuals::new(run);
-        if run.is_single_case() {
-            let mut metrics = FIXED_TILES.to_vec();
-            if !run.candidate(0).case().flows.is_empty() {
-                metrics.insert(0, MetricKey::FLOW_FAILURES);
-            }
+/// A card that displays one headline metric.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+pub(crate) struct Tile {
+    pub(crate) label: String,
+    pub(crate) value: LabeledValue,
+    pub(crate) mark: Option<VerdictMark>,
+    /// The previous run's value, such as `was 169 ms`, if the metric clearly changed.
+    #[serde(skip)]
+    pub(crate) change: Option<String>,
+    #[serde(skip)]
+    pub(crate) trend: Option<Trend>,
+    #[serde(skip)]
+    metric: Option<MetricKey>,
+    /// The formatted threshold, such as `< 5 s`.
+    pub(crate) threshold: Option<String>,
+}
 
-            let (data, matrix) = (ChartData::new(run), MetricMatrix::fixed(run, &metrics));
-            visuals.tiles = matrix_tiles(&data, &matrix);
-            // Omit the worst incident phase from each label, because the tile also shows the
-            // previous run's value, which may come from a different phase.
-            for (tile, series) in visuals.tiles.iter_mut().zip(&matrix.series) {
-                tile.label = data.title(&series.cells[0].selector);
-            }
+/// Whether a metric improved or regressed since the previous run.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Trend {
+    Better,
+    Worse,
+}
+
+impl Visuals {
+    /// Builds visuals with tiles for a single case. They include error rates of zero, so that the user
+    /// sees when an edit fixes the errors.
+    pub(crate) fn with_tiles(run: &DecidedRun) -> Visuals {
+        let mut visuals = Visuals::new(run);
+        if !run.is_single_case() {
+            return visuals;
+        }
+
+        let data = ChartData::new(run);
+        for series in &MetricMatrix::fixed(run, &FIXED_TILES).series {
+            let cell = &series.cells[0];
+            let Ok(value) = &cell.value else {
+                continue;
+            };
+            visuals.tiles.push(Tile {
+                // The tile also shows the previous run's value, so the label must fit any phase.
+                label: data.title(&cell.selector),
+                value: LabeledValue {
+                    text: run.cell_text(cell),
+                    ..data.labeled_value(series.metric(), value)
+                },
+                mark: cell.status.map(VerdictMark::from),
+                change: None,
+                trend: None,
+                metric: Some(series.metric()),
+                threshold: match series.role {
+                    MetricRole::Threshold(threshold) => Some(limit(threshold)),
+                    _ => None,
+                },
+            });
         }
         visuals
     }

@@ -14,7 +14,6 @@ use edgelag_model::topology::{enclosing_location, without_covered_nodes};
 use super::chart_data::ChartData;
 use crate::charts::map::{ALWAYS_LABELED, Component, Link, LinkKind, Map, MapLocation};
 use crate::charts::{Chart, Plot};
-use crate::summary::matrix::MetricRole;
 use crate::summary::names::is_declared;
 use crate::text::format::capitalized;
 use crate::text::names::city;
@@ -80,8 +79,8 @@ pub(super) fn with_results(data: &ChartData) -> Chart {
 }
 
 /// Picks the metric to show at each location. Prefers a per-location metric that the scenario
-/// requests (in a threshold or objective, for example), or an error rate that reaches its alert
-/// level. Falls back to read p99, which depends most on geography, and then to write p99.
+/// requests (in a threshold or objective, for example), or an error rate that isn't
+/// negligible. Falls back to read p99, which depends most on geography, and then to write p99.
 fn mapped_metric(data: &ChartData, case: usize) -> Option<MetricSelector> {
     let notable_series = data.matrix.series.iter().filter(|series| {
         let is_by_location =
@@ -90,8 +89,9 @@ fn mapped_metric(data: &ChartData, case: usize) -> Option<MetricSelector> {
             series.metric(),
             MetricKey::READ_ERROR_RATE | MetricKey::WRITE_ERROR_RATE
         );
-        (is_by_location && series.role != MetricRole::Default)
-            || (is_error_rate && series.cells[case].alert_ratio().is_some())
+        let value = series.cells[case].value.as_ref();
+        let is_high = value.is_ok_and(|value| value.value() >= series.metric().floor());
+        (is_by_location && series.role.is_requested()) || (is_error_rate && is_high)
     });
 
     let metrics = data.results(case).metrics();

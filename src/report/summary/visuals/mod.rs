@@ -1,5 +1,4 @@
-//! Chooses and builds the visuals that accompany a summary: the map, metric tiles, fault impacts,
-//! and charts.
+//! Chooses and builds the visuals that accompany a summary: the map, fault impacts, and charts.
 //!
 //! The choice depends on the kind of run. For example, a sweep gets curves and a fault gets a
 //! timeline. Visuals share the summary's formatting functions, so a metric reads the same
@@ -10,7 +9,7 @@ mod chart_data;
 mod comparison;
 mod distributions;
 pub(crate) mod impact;
-mod interactive;
+pub(crate) mod interactive;
 mod map;
 pub(crate) mod single_run;
 mod timelines;
@@ -22,11 +21,12 @@ use edgelag_model::case::Case;
 
 use super::matrix::MetricMatrix;
 use super::{DecidedRun, SummaryTable};
-use super::{RunSummary, Verbosity, tables};
+use super::{Verbosity, tables};
 use crate::charts::Chart;
 use chart_data::ChartData;
 use impact::Impact;
-use single_run::{RequestPath, Tile};
+use interactive::Tile;
+use single_run::RequestPath;
 
 /// The name of the narrative chart, which traces a typical stale read or failed flow.
 pub const NARRATIVE: &str = "story";
@@ -58,6 +58,8 @@ pub struct Visuals {
     /// All charts, starting with the map.
     pub charts: Vec<Chart>,
     pub(crate) impacts: Vec<Impact>,
+    /// Set only for interactive pages.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) tiles: Vec<Tile>,
     pub(crate) request_paths: Vec<RequestPath>,
     /// The main metrics per location. Set only for single-case runs.
@@ -72,13 +74,11 @@ pub(crate) enum LeadVisual {
     Map,
     /// The narrative of a typical failed flow.
     Story,
-    /// An incident timeline.
+    /// Errors or load over time.
     Timeline,
-    /// Demand versus capacity over time.
-    Capacity,
     /// Curves or heatmaps for a sweep or search.
     Sweep,
-    /// A comparison table of systems or variants.
+    /// The trade-off between systems or variants, or else their distributions.
     Table,
 }
 
@@ -89,7 +89,7 @@ impl LeadVisual {
         let has_timeline = has(timelines::FAILURES) || has(timelines::LOAD);
 
         if timelines::is_capacity_plan(data) && has(timelines::LOAD) {
-            LeadVisual::Capacity
+            LeadVisual::Timeline
         } else if has(comparison::NAMES[0]) {
             LeadVisual::Sweep
         } else if has_timeline && (run.is_single_case() || run.decision.objective.is_none()) {
@@ -120,12 +120,10 @@ impl Visuals {
 
         if !run.is_single_case() {
             visuals.charts.extend(comparison::charts(&data));
-            let tables = tables::standard(run, &MetricMatrix::new(run, Verbosity::Normal), None);
-            visuals.charts.extend(
-                tables
-                    .first()
-                    .and_then(|table| bar_table::chart(bar_table::NAME, table)),
-            );
+            let table = tables::comparison(run, &MetricMatrix::by_case(run, Verbosity::Normal));
+            visuals
+                .charts
+                .extend(bar_table::chart(bar_table::NAME, &table));
         }
         // Skip the trade-off chart if the run has faults. It plots only two metrics, so a case that
         // does badly on a third would look better than it is.
@@ -137,7 +135,6 @@ impl Visuals {
 
         if run.is_single_case() {
             visuals.charts.extend(distributions::causes(&data));
-            visuals.tiles = single_run::tiles(&data);
             visuals.request_paths = single_run::request_paths(&data);
             visuals.by_location = single_run::by_location(&data);
         }
@@ -146,30 +143,29 @@ impl Visuals {
         visuals
     }
 
-    /// Returns the charts that open the report, or an empty list if it opens with a table.
-    pub(crate) fn lead_charts(&self) -> Vec<&Chart> {
-        let by_name = |names: &[&str], count| -> Vec<&Chart> {
-            self.charts
-                .iter()
-                .filter(|chart| names.contains(&chart.name.as_str()))
-                .take(count)
-                .collect()
+    /// Returns the chart that opens the report, next to the table.
+    pub(crate) fn lead_chart(&self) -> Option<&Chart> {
+        let first = |names: &[&str]| {
+            let mut charts = self.charts.iter();
+            charts.find(|chart| names.contains(&chart.name.as_str()))
         };
         match self.lead {
-            LeadVisual::Story if !by_name(&[NARRATIVE], 1).is_empty() => by_name(&[NARRATIVE], 1),
-            LeadVisual::Map | LeadVisual::Story => by_name(&[map::NAME], 1),
-            LeadVisual::Timeline | LeadVisual::Capacity => {
-                by_name(&[timelines::FAILURES, timelines::LOAD], 1)
-            }
-            LeadVisual::Sweep => by_name(&comparison::NAMES, comparison::NAMES.len()),
-            LeadVisual::Table => Vec::new(),
+            LeadVisual::Map => first(&[map::NAME]),
+            LeadVisual::Story => first(&[NARRATIVE]).or_else(|| first(&[map::NAME])),
+            LeadVisual::Timeline => first(&[timelines::FAILURES, timelines::LOAD]),
+            LeadVisual::Sweep => first(&comparison::NAMES),
+            LeadVisual::Table => first(&[
+                trade_off::NAME,
+                distributions::STALENESS,
+                distributions::LATENCY,
+            ]),
         }
     }
 
     /// Returns true if `chart` is background material that the report should collapse by default.
     pub(crate) fn is_collapsed(&self, chart: &Chart) -> bool {
         match chart.name.as_str() {
-            map::NAME => self.tiles.is_empty(),
+            map::NAME => self.request_paths.is_empty(),
             distributions::LATENCY => !matches!(self.lead, LeadVisual::Map | LeadVisual::Table),
             _ => false,
         }
@@ -186,10 +182,6 @@ impl Visuals {
 
 /// Builds the bar table that compares the fixes suggested by `why`.
 pub(crate) fn fixes(run: &DecidedRun) -> Option<Chart> {
-    bar_table::chart(
-        FIXES,
-        RunSummary::new(run, Verbosity::WithTradeOffs)
-            .tables
-            .first()?,
-    )
+    let matrix = MetricMatrix::by_case(run, Verbosity::WithTradeOffs);
+    bar_table::chart(FIXES, &tables::by_case(run, &matrix))
 }

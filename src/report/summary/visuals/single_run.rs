@@ -1,5 +1,4 @@
-//! Builds the visuals specific to single-case reports: metric tiles, request paths, and the
-//! per-location table.
+//! Builds the visuals specific to single-case reports: request paths and the per-location table.
 
 use itertools::Itertools;
 use serde::{Deserialize, Serialize};
@@ -10,16 +9,12 @@ use edgelag_model::cache::Tier;
 use edgelag_model::case::{MetricKey, MetricSelector, OpLabel, TimeFilter};
 
 use super::chart_data::ChartData;
-use crate::charts::values::LabeledValue;
-use crate::summary::matrix::{MetricMatrix, MetricRole};
 use crate::summary::names::declared_clients;
 use crate::summary::setup::{cache_rules, describe_policy, format_rate};
-use crate::summary::{SummaryTable, TableCell, TableColumn, TableRow, VerdictMark};
+use crate::summary::{SummaryTable, TableCell, TableColumn, TableRow};
 use crate::text::format::capitalized;
-use crate::text::numbers::{limit, percent};
+use crate::text::numbers::percent;
 
-/// The number of tiles that fit in one row.
-const MAX_TILES: usize = 6;
 const MAX_REQUEST_PATHS: usize = 4;
 
 const LOCATION_METRICS: [MetricKey; 6] = [
@@ -30,30 +25,6 @@ const LOCATION_METRICS: [MetricKey; 6] = [
     MetricKey::READ_ERROR_RATE,
     MetricKey::WRITE_ERROR_RATE,
 ];
-
-/// A card that displays one headline metric.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
-pub(crate) struct Tile {
-    pub(crate) label: String,
-    pub(crate) value: LabeledValue,
-    pub(crate) mark: Option<VerdictMark>,
-    /// The previous run's value, such as `was 169 ms`, if the metric clearly changed.
-    #[serde(skip)]
-    pub(crate) change: Option<String>,
-    #[serde(skip)]
-    pub(crate) trend: Option<Trend>,
-    #[serde(skip)]
-    pub(super) metric: Option<MetricKey>,
-    /// The formatted threshold, such as `< 5 s`.
-    pub(crate) threshold: Option<String>,
-}
-
-/// Whether a metric improved or regressed since the previous run.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Trend {
-    Better,
-    Worse,
-}
 
 /// A namespace's read path, from the clients through the cache tiers to the replicas.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
@@ -75,48 +46,6 @@ pub(crate) struct Hop {
     /// The formatted rate, such as `39 reads/s`.
     pub(crate) text: String,
     pub(crate) to: PathNode,
-}
-
-pub(super) fn matrix_tiles(data: &ChartData, matrix: &MetricMatrix) -> Vec<Tile> {
-    let run = data.run;
-    let mut tiles = Vec::new();
-    for series in &matrix.series {
-        let cell = &series.cells[0];
-        let value = cell.value.as_ref().ok();
-
-        tiles.push(Tile {
-            label: capitalized(&run.title(&cell.selector, value)),
-            value: LabeledValue {
-                text: run.cell_text(cell),
-                ..data.cell(series, 0).unwrap_or_default()
-            },
-            mark: cell.status.map(VerdictMark::from),
-            change: None,
-            trend: None,
-            metric: Some(series.metric()),
-            threshold: match series.role {
-                MetricRole::Threshold(threshold) => Some(limit(threshold)),
-                _ => None,
-            },
-        });
-    }
-    tiles
-}
-
-pub(super) fn tiles(data: &ChartData) -> Vec<Tile> {
-    let mut matrix = MetricMatrix::headline(data.run);
-    matrix.series.retain(|series| series.cells[0].value.is_ok());
-    let mut tiles = matrix_tiles(data, &matrix);
-
-    // Put failed and inconclusive thresholds first, so they survive truncation.
-    tiles.sort_by_key(|tile| {
-        !matches!(
-            tile.mark,
-            Some(VerdictMark::Fail | VerdictMark::Inconclusive)
-        )
-    });
-    tiles.truncate(MAX_TILES);
-    tiles
 }
 
 pub(super) fn request_paths(data: &ChartData) -> Vec<RequestPath> {
@@ -256,9 +185,9 @@ pub(super) fn by_location(data: &ChartData) -> Option<SummaryTable> {
             })
         });
         rows.push(TableRow {
-            mark: None,
             name: data.run.names.location(location),
             cells: cells.map(Option::unwrap_or_default).collect(),
+            ..TableRow::default()
         });
     }
     rows.sort_by(|a, b| a.name.cmp(&b.name));

@@ -13,6 +13,7 @@ use crate::charts::values::{AxisQuantity, Limit, SeriesPoint, round_for_chart};
 use crate::charts::{Chart, Plot, Tone};
 use crate::summary::labels::short_name;
 use crate::summary::sample::omits_time;
+use crate::summary::topics;
 use crate::text::format::capitalized;
 use crate::text::numbers::exact_time;
 
@@ -40,10 +41,17 @@ const LOAD_METRICS: [MetricPair; 3] = [
 ];
 
 /// Builds up to two timelines: one for errors and stale reads, if any occur, and one for load. Load
-/// comes first for peaks, cold starts, and capacity plans.
+/// comes first for peaks, cold starts, and capacity plans, and if it leads the `show` list.
 pub(super) fn charts(data: &ChartData) -> Vec<Chart> {
     let is_plan = is_capacity_plan(data);
-    let leads_with_load = is_plan || data.run.incidents.may_add_load();
+    let topics = topics::ranked(data.run, &data.matrix, &data.rows);
+    let is_about_load = topics.first().is_some_and(|topic| {
+        topic.is_requested()
+            && LOAD_METRICS
+                .iter()
+                .any(|&(it, _)| it == topic.series.metric())
+    });
+    let leads_with_load = is_plan || is_about_load || data.run.incidents.may_add_load();
     let cases = if is_plan {
         data.best_first()[..1].to_vec()
     } else {

@@ -11,7 +11,6 @@ use crate::charts::trade_off::{Dimension, NamedDot, TradeOff};
 use crate::charts::values::AxisQuantity;
 use crate::charts::{Chart, Plot};
 use crate::summary::VerdictMark;
-use crate::summary::matrix::MetricRole;
 
 pub(super) const NAME: &str = "trade-off";
 
@@ -77,8 +76,7 @@ fn axis_metrics(data: &ChartData) -> Option<(MetricSelector, MetricSelector)> {
     };
 
     let ranked_series = deciding_metrics(data, &data.rows).into_iter();
-    let requested_series = ranked_series
-        .filter(|series| !matches!(series.role, MetricRole::Default | MetricRole::Alert));
+    let requested_series = ranked_series.filter(|series| series.role.is_requested());
     let candidates = requested_series
         .map(|series| series.selector.clone())
         .chain(FALLBACK_METRICS.map(MetricSelector::new));

@@ -108,16 +108,28 @@ fn selectors(case: &Case) -> Vec<(String, MetricSelector)> {
         MetricKey::rate(OpKind::Read, MetricName::Polls),
         MetricKey::rate(OpKind::Read, MetricName::MonotonicReadsViolations),
     ];
-    let main = MetricKey::DEFAULTS
-        .into_iter()
-        .filter(|metric| metric.alert_level().is_none())
-        .chain(others);
+    let main = [
+        MetricKey::READ_ERROR_RATE,
+        MetricKey::WRITE_ERROR_RATE,
+        MetricKey::rate(OpKind::Read, MetricName::NotFound),
+        MetricKey::LOST_UPDATES,
+        MetricKey::LOST_WRITES,
+        MetricKey::LOST_WRITE_RATE,
+        MetricKey::UTILIZATION,
+        MetricKey::FLOW_FAILURES,
+        MetricKey::for_all_ops(MetricName::FlowFallbacks, Stat::Rate),
+        MetricKey::STALE_RATE,
+        MetricKey::READ_P50,
+        MetricKey::READ_P99,
+        MetricKey::WRITE_P99,
+        MetricKey::HIT_RATIO,
+        MetricKey::ORIGIN_REQUESTS,
+        MetricKey::MONTHLY_COST,
+        MetricKey::MAX_STALENESS,
+    ];
 
     let mut all = Vec::new();
-    for metric in MetricKey::all()
-        .filter(|metric| metric.alert_level().is_some())
-        .chain(main)
-    {
+    for metric in main.into_iter().chain(others) {
         let normal = MetricSelector::new(metric).in_period(TimeFilter::Normal);
         let at_location = normal
             .clone()
