@@ -61,7 +61,7 @@ test("multi-primary trades errors for stale reads, and the tiles stay in place",
   await playground.choose("Replication", "Multi-primary");
   assert.deepEqual(await names(), before);
   for (const errors of ["Read errors", "Write errors"])
-    assert.match(await playground.tile(errors), /(never|\b0) was 9\d[\d.]*% · better/);
+    assert.match(await playground.tile(errors), /(never|\b0) was 2\d% · better/);
   assert.match(await playground.tile("Stale reads"), /\d% was never · worse/);
 });
 
