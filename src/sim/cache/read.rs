@@ -160,9 +160,10 @@ impl CacheHandler<'_, '_> {
         let mut lookup = self.lookup_for(waiter);
         lookup.rng_stream = StreamLabel::Refresh.stream(lookup.rng_stream);
         lookup.name = None;
-        // Only the first tier switches to refresh mode. Upstream tiers inherit the downstream
-        // fetch's mode.
-        if let Waiter::Read(_) = waiter {
+        // An edge cache refreshes the same way for a client as for a local cache's miss. Otherwise,
+        // a tier inherits the downstream fetch's mode.
+        let is_local_miss = cache.tier == Tier::Edge && lookup.mode == LookupMode::Any;
+        if is_local_miss || matches!(waiter, Waiter::Read(_)) {
             lookup.mode = LookupMode::Refresh {
                 read_at: hit.response.read_at,
             };

@@ -100,6 +100,15 @@ fn capped_by_upper(upper: &str) -> String {
     twenty_keys(&caches, 2.0, 0.05, 100).text()
 }
 
+/// A local cache that keeps nothing for long must not change how the tiers behind it refresh.
+#[test]
+fn local_cache_keeps_edge_refreshes() {
+    let tiers = capped_by_upper("ttl = '30s', refresh_with_edge = true");
+    let text = tiers.replace("cache.edge =", "cache.local.ttl = '1ms', cache.edge =");
+    assert_ne!(text, tiers);
+    assert!(run(&text).read("hit_ratio", "rate").value > 0.999);
+}
+
 /// With `refresh_with_edge`, any read in an entry's last 5 s refreshes both tiers. The probability
 /// of no reads in those 5 s is e^(−10), so almost every read should hit. Without the refresh, 1
 /// read in 61 would miss.
