@@ -14,6 +14,9 @@ const MAX_Z_SCORE: f64 = 5.0;
 /// The largest `ln(value)` to try for the curve's last knot when fitting a mean. This is far above
 /// any realistic value.
 const MAX_LOG_VALUE: f64 = 100.0;
+/// The steepest slope to try below the lowest percentile, as a log-normal σ. At this slope, the values
+/// down there add almost nothing to the mean.
+const MAX_SIGMA: f64 = 10.0;
 /// Quantile levels that most dashboards report.
 const COMMON_LEVELS: [f64; 6] = [0.25, 0.75, 0.9, 0.95, 0.99, 0.999];
 
@@ -74,7 +77,7 @@ pub struct Percentiles {
     /// The input quantiles, sorted by level.
     quantiles: Vec<Quantile>,
     /// Interpolation knots as `(z-score, ln(value))`: one per input quantile, two endpoints at
-    /// ±`MAX_Z_SCORE`, and one more if a mean was fitted.
+    /// ±`MAX_Z_SCORE`, and one between each two quantiles if a mean was fitted.
     curve: Vec<(f64, f64)>,
 }
 
@@ -92,8 +95,8 @@ pub struct MissingPercentile {
 impl Percentiles {
     /// Fits a distribution to `quantiles` and, optionally, a known `mean`.
     ///
-    /// To match the mean, the fit adjusts the midpoint of the widest gap between quantiles. If that
-    /// isn't enough, it also stretches the upper tail.
+    /// To match the mean, the fit adjusts the gaps below and between the quantiles, widest first. It
+    /// stretches the upper tail only if that isn't enough.
     ///
     /// # Errors
     /// Fails if there are fewer than two quantiles, a level repeats, the values aren't positive and
@@ -118,28 +121,37 @@ impl Percentiles {
         Ok(percentiles)
     }
 
-    /// Adjusts the curve to match `mean`, first in the widest quantile gap, then in the tail.
+    /// Adjusts the curve to match `mean`. The percentiles say nothing about a longer tail, so that is the
+    /// last resort.
     fn fit_mean(&mut self, mean: f64) -> Result<(), InputError> {
-        // Add 1 to skip the curve's lower endpoint.
-        let below = self.widest_gap() + 1;
-        let (low_score, low_value) = self.curve[below];
-        let (high_score, high_value) = self.curve[below + 1];
+        const TOLERANCE: f64 = 1e-9;
 
-        // Split the gap with a new knot, whose value can be anywhere between its neighbors' values.
-        let middle = below + 1;
-        let middle_score = f64::midpoint(low_score, high_score);
-        self.curve.insert(middle, (middle_score, low_value));
+        // Give each gap between quantiles a knot of its own. The lower endpoint serves the gap below them.
+        for gap in (1..self.quantiles.len()).rev() {
+            let score = f64::midpoint(self.curve[gap].0, self.curve[gap + 1].0);
+            self.curve
+                .insert(gap + 1, (score, interpolate(&self.curve, score)));
+        }
+
+        let mut gaps: Vec<usize> = (0..self.quantiles.len()).collect();
+        gaps.sort_by(|&a, &b| self.area_below(b).total_cmp(&self.area_below(a)));
+        for gap in gaps {
+            let knot = 2 * gap;
+            let (high_score, highest) = self.curve[knot + 1];
+            let lowest = match knot {
+                0 => highest - MAX_SIGMA * (high_score + MAX_Z_SCORE),
+                _ => self.curve[knot - 1].1,
+            };
+
+            self.fit_knot(knot, lowest, highest, mean);
+            if (self.mean() / mean - 1.0).abs() < TOLERANCE {
+                return Ok(());
+            }
+        }
         if mean < self.mean() {
             return Err(InputError::new("the mean is too low for these percentiles"));
         }
 
-        self.curve[middle] = (middle_score, high_value);
-        if mean <= self.mean() {
-            self.fit_knot(middle, low_value, high_value, mean);
-            return Ok(());
-        }
-
-        // The new knot is maxed out and the mean is still too low, so stretch the tail.
         let last = self.curve.len() - 1;
         let (_, tail_value) = self.curve[last];
         self.fit_knot(last, tail_value, MAX_LOG_VALUE, mean);
@@ -228,17 +240,22 @@ impl Percentiles {
         }
     }
 
-    /// Finds the gap between adjacent quantiles that contributes the most uncertainty to the mean
-    /// (probability mass × value range). Returns the lower quantile's index.
+    /// Finds the gap between adjacent quantiles that contributes the most uncertainty to the mean.
+    /// Returns the lower quantile's index.
     fn widest_gap(&self) -> usize {
-        let area = |gap: usize| {
-            let low = self.quantiles[gap];
-            let high = self.quantiles[gap + 1];
-            (high.q - low.q) * (high.value - low.value)
-        };
         (0..self.quantiles.len() - 1)
-            .max_by(|&a, &b| area(a).total_cmp(&area(b)))
+            .max_by(|&a, &b| self.area_below(a + 1).total_cmp(&self.area_below(b + 1)))
             .expect("there are at least two percentiles")
+    }
+
+    /// Returns how much the gap below the quantile at `index` can move the mean: its probability mass
+    /// times its range of values.
+    fn area_below(&self, index: usize) -> f64 {
+        let high = self.quantiles[index];
+        let low = index
+            .checked_sub(1)
+            .map_or(Quantile::new(0.0, 0.0), |below| self.quantiles[below]);
+        (high.q - low.q) * (high.value - low.value)
     }
 }
 
@@ -297,4 +314,27 @@ fn bisect(mut low: f64, mut high: f64, mut is_below: impl FnMut(f64) -> bool) ->
         }
     }
     low
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The exact percentiles of `shift` plus an exponential with a mean of 1 must give back its mean and,
+    /// roughly, its tail.
+    #[test]
+    fn mean_of_a_light_tail_invents_no_heavy_one() {
+        let levels: [&[f64]; 4] = [&[0.95, 0.99], &[0.5, 0.99], &[0.9, 0.99], &[0.5, 0.9, 0.99]];
+        for shift in [0.0, 0.5, 4.0, 50.0] {
+            for levels in levels {
+                let exact = |q: f64| shift - ln(1.0 - q);
+                let quantiles = levels.iter().map(|&q| Quantile::new(q, exact(q)));
+                let fit = Percentiles::new(quantiles.collect(), Some(shift + 1.0)).unwrap();
+
+                let ratio = fit.quantile(0.999) / exact(0.999);
+                assert!((fit.mean() / (shift + 1.0) - 1.0).abs() < 1e-6);
+                assert!((0.9..1.5).contains(&ratio), "{shift} {levels:?}: {ratio}");
+            }
+        }
+    }
 }

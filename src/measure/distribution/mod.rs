@@ -36,6 +36,8 @@ pub(crate) struct Distribution {
     /// Sample count, if known.
     count: Option<f64>,
     mean: Option<f64>,
+    /// The lowest and highest sample, as percentiles. They shape a fit, but are too noisy to validate.
+    extremes: Vec<Quantile>,
 }
 
 /// The kind of data a distribution was built from.
@@ -104,6 +106,7 @@ impl Distribution {
         Some(Distribution {
             curve,
             source: Source::Samples,
+            extremes: Vec::new(),
             count: Some(total),
             mean: Some(sum / total),
         })
@@ -146,6 +149,7 @@ impl Distribution {
         Some(Distribution {
             curve,
             source: Source::Buckets,
+            extremes: Vec::new(),
             count: Some(total),
             mean,
         })
@@ -167,6 +171,7 @@ impl Distribution {
         Some(Distribution {
             curve,
             source: Source::Samples,
+            extremes: Vec::new(),
             count: Some(total),
             mean,
         })
@@ -187,9 +192,34 @@ impl Distribution {
         Some(Distribution {
             curve: percentiles,
             source: Source::Percentiles,
+            extremes: Vec::new(),
             count,
             mean,
         })
+    }
+
+    /// Adds the lowest and highest of the samples that the percentiles summarize. Each stands for the
+    /// outermost 1 in N samples, where N is the count rounded down to a power of ten.
+    #[must_use]
+    pub(crate) fn with_extremes(mut self, min: Option<f64>, max: Option<f64>) -> Distribution {
+        /// Percentile names have four decimal places.
+        const MAX_EXPONENT: u32 = 6;
+
+        let (Source::Percentiles, Some(count @ 10.0..)) = (self.source, self.count) else {
+            return self;
+        };
+        let tail = 1.0 / f64::from(10_u32.pow((count as u64).ilog10().min(MAX_EXPONENT)));
+        let (first, last) = (self.curve[0], self.curve[self.curve.len() - 1]);
+
+        let lowest = min.map(|value| Quantile::new(tail, value));
+        let highest = max.map(|value| Quantile::new(1.0 - tail, value));
+        self.extremes.extend(lowest.filter(|point| {
+            point.q + LEVEL_EPSILON < first.q && 0.0 < point.value && point.value <= first.value
+        }));
+        self.extremes.extend(
+            highest.filter(|point| point.q > last.q + LEVEL_EPSILON && point.value >= last.value),
+        );
+        self
     }
 
     /// Builds a distribution from a minimum and a mean. Pass 0 for `min` if it is unknown.
@@ -197,6 +227,7 @@ impl Distribution {
         Distribution {
             curve: vec![Quantile::new(0.0, min.min(mean))],
             source: Source::Summary,
+            extremes: Vec::new(),
             count,
             mean: Some(mean),
         }

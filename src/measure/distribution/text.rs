@@ -131,17 +131,19 @@ impl Distribution {
         if let [point] = self.curve[..] {
             return (point.q == 0.5).then(|| format!("{key} = \"{}\"", unit.format(point.value)));
         }
-        Percentiles::new(self.curve.clone(), None).ok()?;
+        let mut points = [&self.curve[..], &self.extremes].concat();
+        points.sort_by(|a, b| a.q.total_cmp(&b.q));
+        Percentiles::new(points.clone(), None).ok()?;
 
         let mut entries = Vec::new();
-        for point in &self.curve {
+        for point in &points {
             let name = quoted(&percentile_name(point.q));
             entries.push(format!("{name} = \"{}\"", unit.format(point.value)));
         }
 
         let mut comment = "";
         if let Some(mean) = self.mean {
-            if Percentiles::new(self.curve.clone(), Some(mean)).is_ok() {
+            if Percentiles::new(points, Some(mean)).is_ok() {
                 entries.push(format!("mean = \"{}\"", unit.format(mean)));
             } else {
                 comment = "    # without the mean, which does not fit these percentiles";

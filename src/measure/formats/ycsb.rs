@@ -85,6 +85,8 @@ struct Summary<'l> {
 struct OperationStats {
     count: Option<f64>,
     mean: Option<f64>,
+    min: Option<f64>,
+    max: Option<f64>,
     percentiles: Vec<Quantile>,
 }
 
@@ -144,6 +146,8 @@ impl<'l> Summary<'l> {
         match (line.metric, line.quantile_level()) {
             ("Operations", _) => stats.count = Some(parse_amount(line.value)?),
             ("AverageLatency", _) => stats.mean = Some(line.nanos()?),
+            ("MinLatency", _) => stats.min = Some(line.nanos()?),
+            ("MaxLatency", _) => stats.max = Some(line.nanos()?),
             (_, Some(q)) => stats.percentiles.push(Quantile::new(q, line.nanos()?)),
             _ => return Err(SkipReason::Unneeded("other statistics")),
         }
@@ -166,7 +170,8 @@ impl<'l> Summary<'l> {
             }
 
             let latencies =
-                Distribution::from_percentiles(stats.percentiles, stats.mean, stats.count);
+                Distribution::from_percentiles(stats.percentiles, stats.mean, stats.count)
+                    .map(|latencies| latencies.with_extremes(stats.min, stats.max));
             let group = RequestGroup::without_location(Operation::from_name(name));
             measurements.add_latencies(TimeKind::Client, group, latencies);
         }

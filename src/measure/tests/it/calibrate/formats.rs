@@ -195,6 +195,12 @@ fn summaries_yield_available_statistics() {
     check("a.txt", YCSB, r#"p95 = "900us", p99 = "1.9ms""#);
     check(
         "a.txt",
+        &(YCSB.replace(", 30", ", 3000")
+            + "[READ], MinLatency(us), 200\n[READ], MaxLatency(us), 4000\n"),
+        r#""p0.1" = "200us", p95 = "900us", p99 = "1.9ms", "p99.9" = "4ms""#,
+    );
+    check(
+        "a.txt",
         &percentile_table(),
         "1000 samples: least 1ms, p50 50ms, p90 90ms, p95 95ms, p99 99ms",
     );

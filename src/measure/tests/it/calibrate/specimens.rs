@@ -236,6 +236,8 @@ Loading workload...
 [OVERALL], Throughput(ops/sec), 100.0
 [READ], Operations, 9800
 [READ], AverageLatency(us), 15000.0
+[READ], MinLatency(us), 2000
+[READ], MaxLatency(us), 150000
 [READ], 50thPercentileLatency(us), 12000
 [READ], 99thPercentileLatency(us), 80000
 [READ], Return=OK, 9800
