@@ -149,6 +149,8 @@ pub struct TraceCounts {
     pub before_start: u64,
     /// The number of rows skipped as invalid.
     pub invalid: u64,
+    /// The number of logged requests that neither read nor write, such as `OPTIONS`.
+    pub other_methods: u64,
     /// The number of replayed rows that set a cache TTL.
     pub with_ttl: u64,
     /// The number of replayed rows that set a value expiry.

@@ -184,6 +184,7 @@ fn read_trace(
         }
     }
     collector.flush_pending(keys);
+    collector.counts.other_methods = rows.other_methods();
     source.record_sha256(rows.sha256());
 
     check_rows(&rows, &collector, request)?;

@@ -104,6 +104,7 @@ impl TraceRows {
             previous_time: None,
             first_unsorted: None,
             has_decimals: false,
+            other_methods: 0,
         };
         Ok(TraceRows {
             lines,
@@ -137,10 +138,15 @@ impl TraceRows {
                 Ok(Some(row.map_err(|error| BadRow::new(line, error))))
             }
             TraceFormat::Log { log, current } => {
-                *current = match log.read(&mut self.lines)? {
-                    Some(Ok(request)) => request,
-                    Some(Err(bad_row)) => return Ok(Some(Err(bad_row))),
-                    None => return Ok(None),
+                *current = loop {
+                    match log.read(&mut self.lines)? {
+                        Some(Ok(request)) if is_other_method(&request.method) => {
+                            self.parser.other_methods += 1;
+                        }
+                        Some(Ok(request)) => break request,
+                        Some(Err(bad_row)) => return Ok(Some(Err(bad_row))),
+                        None => return Ok(None),
+                    }
                 };
 
                 let line = current.line;
@@ -188,10 +194,22 @@ impl TraceRows {
         self.parser.has_decimals
     }
 
+    /// Returns how many logged requests so far were skipped because they neither read nor write.
+    pub fn other_methods(&self) -> u64 {
+        self.parser.other_methods
+    }
+
     /// Returns the file's SHA-256 digest. The result is only valid at EOF.
     pub fn sha256(&self) -> [u8; 32] {
         self.lines.sha256()
     }
+}
+
+/// Returns true for an HTTP method that touches no value, such as `OPTIONS`.
+fn is_other_method(method: &[u8]) -> bool {
+    !method.is_empty()
+        && method.iter().all(u8::is_ascii_uppercase)
+        && operation_kind(method).is_none()
 }
 
 /// Converts CSV records and log entries to rows, enforcing nondecreasing timestamps.
@@ -203,6 +221,7 @@ struct RowParser {
     previous_time: Option<u64>,
     first_unsorted: Option<u64>,
     has_decimals: bool,
+    other_methods: u64,
 }
 
 impl RowParser {

@@ -60,6 +60,7 @@ fn omitted_rows_warning(clients: &str, trace: &Trace, file: &str) -> Option<Stri
         after_end: beyond,
         before_start: before,
         invalid: bad,
+        other_methods,
         end,
         ..
     } = trace.counts;
@@ -69,6 +70,12 @@ fn omitted_rows_warning(clients: &str, trace: &Trace, file: &str) -> Option<Stri
         reasons.push(format!(
             "{bad} cannot be replayed and {} skipped",
             is_or_are(bad)
+        ));
+    }
+    if other_methods > 0 {
+        reasons.push(format!(
+            "{other_methods} {} for other methods than reads and writes, such as OPTIONS",
+            is_or_are(other_methods)
         ));
     }
     if before > 0 {
@@ -87,7 +94,7 @@ fn omitted_rows_warning(clients: &str, trace: &Trace, file: &str) -> Option<Stri
         return None;
     }
 
-    let total_rows = rows + beyond + before + bad;
+    let total_rows = rows + beyond + before + bad + other_methods;
     let mut warning = format!(
         "clients `{clients}` replay {rows} of the {total_rows} rows of `{file}`: {}",
         reasons.join(", ")

@@ -155,8 +155,8 @@ fn rejects_invalid_logs() {
             "t.csv:4: `FRA` is not a client location; the client locations are `LAX`, `SEA`",
         ),
         (
-            cloudfront(cloudfront_line(1, "LAX1", "OPTIONS", "/a")),
-            "t.csv:4: `OPTIONS` is not a read or write method",
+            cloudfront(cloudfront_line(1, "LAX1", "G3T", "/a")),
+            "t.csv:4: `G3T` is not a read or write method",
         ),
         (
             cloudfront(cloudfront_line(77, "LAX1", "GET", "/a")),
@@ -229,4 +229,20 @@ fn corrupt_log_accounts_for_every_line() {
             assert!(counts.invalid <= 5, "{log}");
         }
     }
+}
+
+#[test]
+fn other_methods_are_counted_and_skipped() {
+    let log = [
+        CLOUDFRONT_HEADER,
+        &cloudfront_line(0, "LAX1", "GET", "/a"),
+        &cloudfront_line(1, "LAX1", "OPTIONS", "/a"),
+        &cloudfront_line(2, "LAX1", "PUT", "/a"),
+    ]
+    .concat();
+    assert_eq!(replay(&log), ["0 LAX read /a", "2000 LAX write /a"]);
+
+    let scenario = load(&log, "", "").unwrap();
+    let trace = scenario.cases[0].client_groups[0].trace.as_ref().unwrap();
+    assert_eq!(trace.counts.other_methods, 1);
 }
