@@ -4,7 +4,8 @@
 The promises come from each preset's header; docs/src/reference/presets.md defines their terms. A
 preset runs in several replica layouts. Each is tested without faults, then with each node crashed,
 each region down, and each region partitioned. It must survive what its vendor says it survives, and
-must fail otherwise, because an outage that doesn't show up would be a false pass.
+must fail otherwise, because an outage that doesn't show up would be a false pass. Latency and cost
+must follow the vendor's rules after the ordinary changes in `vendor_rules.py`.
 """
 
 import argparse
@@ -18,6 +19,8 @@ import tomllib
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
+
+from vendor_rules import RULES
 
 ROOT = Path(__file__).resolve().parent.parent
 PRESETS = ROOT / "src/scenario/presets"
@@ -301,6 +304,20 @@ def check_layout(edgelag, preset, layout):
     return f"{len(faults) - len(failures)}/{len(faults)}", failures
 
 
+def check_rule(edgelag, rule):
+    """Returns a message if the preset breaks `rule`."""
+    run = simulate(edgelag, rule.scenario())
+    if not run.stdout:
+        return [f"{rule}: {run.stderr.splitlines()[:1]}"]
+    if rule.expected is None:
+        return [] if "does not allow" in run.stdout else [f"{rule}: should have been rejected"]
+
+    low, high = rule.expected
+    rows = select(json.loads(run.stdout)["estimates"], **rule.metric)
+    value = max(row["value"] for row in rows)
+    return [] if low <= value <= high else [f"{rule}: {value:.4g} is outside {low:g} to {high:g}"]
+
+
 def table_row(cells):
     return f"| {' | '.join(cells)} |\n"
 
@@ -326,6 +343,8 @@ def main():
             promises = [preset.promises[promise] for promise in PROMISES]
             matrix += table_row([f"`{preset.name}`", *promises, *(cell for cell, _ in results)])
             failures += [failure for _, messages in results for failure in messages]
+        for messages in pool.map(lambda rule: check_rule(args.edgelag.resolve(), rule), RULES):
+            failures += messages
 
     if failures:
         sys.exit("\n".join(failures))

@@ -26,7 +26,8 @@ pub struct Diagnosis {
 
 /// Explains the stale read selected by `query` in the scenario `text`, and compares candidate fixes
 /// for its namespace. This is the library equivalent of `edgelag why`. If flows are failing, the
-/// default query explains a failed flow instead.
+/// default query explains a failed flow instead, and if a threshold on load or cost fails, it
+/// explains that.
 ///
 /// By default, testing all the fixes costs about as much as a few ordinary runs. Thread count
 /// doesn't affect the results.
@@ -39,27 +40,42 @@ pub struct Diagnosis {
 pub fn why(text: &str, query: &WhyQuery, options: &Options) -> Result<Diagnosis, Error> {
     let scenario = load(text, options)?.scenario;
     let explainer = Explainer::record(&scenario, options.scenario_name(), query)?;
-    let explanation = explainer.explain();
+    let mut explanation = explainer.explain();
 
-    let mut comparison = None;
-    if let Some(plan) = explanation.fix_plan() {
-        let context = explainer.trial().context();
-        let progress =
-            ProgressReporter::for_trials(options, expected_trials(context.case, &plan) as f64);
-        let tester = FixTester {
-            case: context.case,
-            single_case: context.single_case,
-            files: &|name| options.open_file(name),
-            policies: &options.policies,
-            depth: FixDepth::Full {
-                trials: None,
-                events: explainer.trial().events,
-            },
-            threads: options.thread_count(),
-            on_progress: &|trials| progress.advance(trials),
-        };
-        comparison = tester.compare(&plan)?;
+    let context = explainer.trial().context();
+    let files = |name: &str| options.open_file(name);
+    let tester = |on_progress| FixTester {
+        case: context.case,
+        single_case: context.single_case,
+        files: &files,
+        policies: &options.policies,
+        depth: FixDepth::Full {
+            trials: None,
+            events: explainer.trial().events,
+        },
+        threads: options.thread_count(),
+        on_progress,
+    };
+
+    // The baseline's progress would be followed by a second one from zero, so it only asks to go on.
+    let waiting = ProgressReporter::for_trials(options, 1.0);
+    let on_baseline = |_| waiting.advance(0.0);
+    if explanation.may_have_load_problem()
+        && let Some(problem) = tester(&on_baseline).load_problem()?
+    {
+        explanation.focus_on(problem);
     }
+
+    let plan = explanation.fix_plan();
+    let trials = plan
+        .as_ref()
+        .map_or(1, |plan| expected_trials(context.case, plan));
+    let progress = ProgressReporter::for_trials(options, trials as f64);
+    let on_fixes = |trials| progress.advance(trials);
+    let comparison = match &plan {
+        Some(plan) => tester(&on_fixes).compare(plan)?,
+        None => None,
+    };
 
     let (fixes, results) = comparison.unzip();
     let why = explanation.report(fixes.as_ref());

@@ -141,6 +141,9 @@ impl Duration {
     /// A zero-length duration.
     pub const ZERO: Duration = Duration(0);
 
+    /// 24 hours.
+    pub const DAY: Duration = Duration::from_secs(86_400);
+
     /// The limit at which constructors and arithmetic saturate: 2^62 ns, or about 146 years. Adding
     /// two durations within this limit can't overflow.
     pub const MAX: Duration = Duration(1 << 62);

@@ -6,7 +6,7 @@ use std::process::ExitCode;
 
 use edgelag_api::fixes::{FixDepth, FixTester, expected_trials};
 use edgelag_api::{Edits, Error, WhyQuery};
-use edgelag_explain::{Explainer, ExplainerOutput, FixComparison, FixPlan, RecordedTrial};
+use edgelag_explain::{Explainer, ExplainerOutput, FixComparison, RecordedTrial};
 use edgelag_model::replication::CustomPolicies;
 
 use crate::args::{WhyArgs, WhyFormat};
@@ -42,7 +42,23 @@ pub(crate) fn why(args: &WhyArgs) -> Result<ExitCode, CliError> {
         warn_if_trial_differs(&input, explainer.trial());
     }
 
-    let explanation = explainer.explain();
+    let signals = Signals::listen()?.with_max_memory(scenario.max_memory);
+    let simulator = Simulator {
+        trial: explainer.trial(),
+        input: &input,
+        args,
+        signals: &signals,
+    };
+
+    let mut explanation = explainer.explain();
+    if explanation.may_have_load_problem() {
+        let trials = explainer.trial().case.plan.rounds.first().into();
+        match simulator.run(trials, |tester| tester.load_problem()) {
+            Ok(Some(problem)) => explanation.focus_on(problem),
+            Ok(None) => {}
+            Err(error) => return stop(error, &signals),
+        }
+    }
     let Some(plan) = explanation.fix_plan() else {
         print_narrative(&explanation, args)?;
         print_fixes(&explanation, None, "", args)?;
@@ -50,24 +66,17 @@ pub(crate) fn why(args: &WhyArgs) -> Result<ExitCode, CliError> {
     };
 
     let mut destination = Destination::open(args, &input)?;
-    let signals = Signals::listen()?.with_max_memory(scenario.max_memory);
     if let Err(error) = print_narrative(&explanation, args) {
         destination.abandon();
         return Err(error);
     }
 
-    let fixes = match test_fixes(&plan, explainer.trial(), &input, args, &signals) {
-        Ok(fixes) => fixes,
-        Err(Error::Stopped) => {
-            destination.abandon();
-            print_message("interrupted; no results written");
-            return Ok(signals
-                .exit_code()
-                .map_or(ExitCode::FAILURE, ExitCode::from));
-        }
+    let trials = expected_trials(explainer.trial().case, &plan);
+    let fixes = match simulator.run(trials, |tester| tester.compare(&plan)) {
+        Ok(comparison) => comparison.map(|(fixes, _)| fixes),
         Err(error) => {
             destination.abandon();
-            return Err(error.into());
+            return stop(error, &signals);
         }
     };
 
@@ -130,33 +139,53 @@ fn query(args: &WhyArgs) -> WhyQuery {
     }
 }
 
-/// Simulates and compares the candidate fixes while showing progress. Stops early on a signal.
-fn test_fixes(
-    plan: &FixPlan,
-    trial: &RecordedTrial,
-    input: &InputScenario,
-    args: &WhyArgs,
-    signals: &Signals,
-) -> Result<Option<FixComparison>, Error> {
-    let progress = Progress::new(expected_trials(trial.case, plan), args.progress_display());
-    let position = trial.case_index;
-    let tester = FixTester {
-        case: trial.case,
-        single_case: trial.context().single_case,
-        files: &|name| input.open_file(position, name),
-        policies: &CustomPolicies::new(),
-        depth: FixDepth::Full {
-            trials: args.edits().trials,
-            events: trial.events,
-        },
-        threads: args.threads.map_or_else(cores, usize::from),
-        on_progress: &|trials| {
-            progress.advance(trials);
-            signals.exit_code().is_none()
-        },
-    };
+/// Ends the command after a simulation failed or was interrupted.
+fn stop(error: Error, signals: &Signals) -> Result<ExitCode, CliError> {
+    if !matches!(error, Error::Stopped) {
+        return Err(error.into());
+    }
+    print_message("interrupted; no results written");
+    Ok(signals
+        .exit_code()
+        .map_or(ExitCode::FAILURE, ExitCode::from))
+}
 
-    let comparison = tester.compare(plan);
-    progress.finish();
-    Ok(comparison?.map(|(fixes, _)| fixes))
+/// Runs variations of the recorded trial's case.
+struct Simulator<'a> {
+    trial: &'a RecordedTrial<'a>,
+    input: &'a InputScenario,
+    args: &'a WhyArgs,
+    signals: &'a Signals,
+}
+
+impl Simulator<'_> {
+    /// Does `work`, which takes about `trials` trials, while showing progress. Stops early on a signal.
+    fn run<T>(&self, trials: u64, work: impl FnOnce(FixTester) -> T) -> T {
+        let Simulator {
+            trial,
+            input,
+            args,
+            signals,
+        } = *self;
+        let progress = Progress::new(trials, args.progress_display());
+        let position = trial.case_index;
+        let result = work(FixTester {
+            case: trial.case,
+            single_case: trial.context().single_case,
+            files: &|name| input.open_file(position, name),
+            policies: &CustomPolicies::new(),
+            depth: FixDepth::Full {
+                trials: args.edits().trials,
+                events: trial.events,
+            },
+            threads: args.threads.map_or_else(cores, usize::from),
+            on_progress: &|trials| {
+                progress.advance(trials);
+                signals.exit_code().is_none()
+            },
+        });
+
+        progress.finish();
+        result
+    }
 }

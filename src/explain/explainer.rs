@@ -5,7 +5,7 @@
 
 use edgelag_scenario::Scenario;
 
-use crate::analysis::{Example, RecordedTrial, WhyError, WhyQuery};
+use crate::analysis::{Example, LoadProblem, RecordedTrial, WhyError, WhyQuery, is_load_metric};
 use crate::fixes::FixPlan;
 use crate::render::{FixComparison, WhyReport, no_failed_flows_message, no_stale_reads_message};
 
@@ -49,6 +49,7 @@ impl<'a> Explainer<'a> {
         ExplainerOutput {
             explainer: self,
             examples: self.trial.examples(),
+            load_problem: None,
         }
     }
 }
@@ -57,12 +58,35 @@ impl<'a> Explainer<'a> {
 pub struct ExplainerOutput<'a> {
     explainer: &'a Explainer<'a>,
     examples: Vec<Example>,
+    /// Set only if there are no `examples`.
+    load_problem: Option<LoadProblem>,
 }
 
 impl ExplainerOutput<'_> {
-    /// Returns candidate fixes for the first example, or `None` if there are no examples.
+    /// Returns true if the query asks for no particular read, and a threshold on load could be what
+    /// needs explaining. Only a run can tell whether it fails.
+    pub fn may_have_load_problem(&self) -> bool {
+        let Explainer { query, trial, .. } = self.explainer;
+        let open_query = WhyQuery {
+            case: query.case.clone(),
+            ..WhyQuery::default()
+        };
+        let mut metrics = trial.case.thresholds.iter().map(|it| it.selector.metric);
+        **query == open_query && metrics.any(is_load_metric)
+    }
+
+    /// Explains `problem` in place of the examples.
+    pub fn focus_on(&mut self, problem: LoadProblem) {
+        self.examples.clear();
+        self.load_problem = Some(problem);
+    }
+
+    /// Returns candidate fixes for the load problem or the first example, or `None` if there is neither.
     pub fn fix_plan(&self) -> Option<FixPlan> {
         let trial = &self.explainer.trial;
+        if let Some(problem) = &self.load_problem {
+            return Some(FixPlan::for_load(&trial.context(), &trial.history, problem));
+        }
         Some(FixPlan::new(
             &trial.context(),
             &trial.history,
@@ -76,6 +100,7 @@ impl ExplainerOutput<'_> {
             scenario: self.explainer.name,
             trial_context: self.explainer.trial.context(),
             examples: &self.examples,
+            load_problem: self.load_problem.as_ref(),
             fixes,
         }
     }
@@ -88,6 +113,10 @@ impl ExplainerOutput<'_> {
             trial,
             ..
         } = self.explainer;
+        if let Some(problem) = &self.load_problem {
+            return problem.to_text();
+        }
+
         let body = if self.examples.is_empty() {
             no_stale_reads_message(scenario, query, trial)
         } else {

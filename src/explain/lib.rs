@@ -1,5 +1,5 @@
-//! Implements `edgelag why`, which explains stale reads and failed flows and suggests fixes to
-//! test.
+//! Implements `edgelag why`, which explains stale reads, failed flows, and other failed
+//! thresholds, and suggests fixes to test.
 //!
 //! Start with [`Explainer`]. The `analysis` module selects an [`Example`] and reconstructs its
 //! [`KeyTimeline`]. A [`Narrative`] describes those events in prose, and `render` formats it as
@@ -13,9 +13,10 @@ mod narrative;
 mod render;
 
 pub use analysis::{
-    Example, Explanation, FlowExplanation, HeldVersion, KeyTimeline, NameKind, NodeHistory, NodeId,
-    ReadSelector, RecordedTrial, SelectedRead, SelectedReads, SelectionReason, StaleKey,
-    TrialContext, WhyError, WhyQuery, check_recordable, pick, pick_typical, pick_typical_flow,
+    Example, Explanation, FlowExplanation, HeldVersion, KeyTimeline, LoadProblem, NameKind,
+    NodeHistory, NodeId, ReadSelector, RecordedTrial, SelectedRead, SelectedReads, SelectionReason,
+    StaleKey, TrialContext, WhyError, WhyQuery, check_recordable, pick, pick_typical,
+    pick_typical_flow,
 };
 pub use explainer::{Explainer, ExplainerOutput};
 pub use fixes::{Fix, FixCandidate, FixChange, FixPlan, FixTarget, TimedFix};

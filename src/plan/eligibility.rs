@@ -363,6 +363,7 @@ fn blocker_applies(
         // Cache hits never trigger read repair; only fetches do.
         SamplingBlocker::ReadRepair => first_rules.is_none(),
         SamplingBlocker::Trace
+        | SamplingBlocker::DailyLimits
         | SamplingBlocker::ClosedLoop
         | SamplingBlocker::SeveralKeys
         | SamplingBlocker::IndependentKeys

@@ -227,6 +227,7 @@ fn reaction_times(case: &Case, index: NamespaceIx, fault: &Fault) -> (Duration, 
         }),
         election.and_then(|election| election.lease),
         policy.fence_after(),
+        policy.drop_backup_after(),
         namespace.restart_after,
         bounds.and_then(|bounds| bounds.age),
         versions

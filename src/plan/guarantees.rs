@@ -102,6 +102,7 @@ pub fn writes_fail_only_in_queues(case: &Case, index: NamespaceIx, tail: TailAss
 
     let namespace = &case.namespaces[index];
     if namespace.quota.is_some()
+        || namespace.daily_limits().is_some()
         || !case.bandwidths.is_empty()
         || namespace.policy.relays()
         || matches!(namespace.updates, UpdatesSpec::CompareAndSet(_))

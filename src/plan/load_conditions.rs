@@ -24,8 +24,6 @@ const MAX_PERIODS: usize = 16;
 /// The number of steps used to scan a daily traffic curve.
 const STEPS_PER_DAY: u32 = 24;
 
-const DAY: Duration = Duration::from_secs(24 * 3600);
-
 /// A peak, time of day, or fault during which the load may exceed its mean.
 pub(crate) struct LoadCondition {
     /// A phrase that identifies the condition in messages, such as "during the peak `sale`".
@@ -88,8 +86,13 @@ fn busy_times(case: &Case) -> Vec<BusyTime> {
     let mut busy_times = Vec::new();
 
     if streams(case).any(|stream| stream.process.has_daily_cycle()) {
-        let step =
-            case.plan.duration.since(Time::ZERO).min(DAY).as_nanos() / u64::from(STEPS_PER_DAY);
+        let step = case
+            .plan
+            .duration
+            .since(Time::ZERO)
+            .min(Duration::DAY)
+            .as_nanos()
+            / u64::from(STEPS_PER_DAY);
         for index in 0..=u64::from(STEPS_PER_DAY) {
             busy_times.push(BusyTime {
                 when: "at the busiest time of day".to_owned(),

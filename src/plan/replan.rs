@@ -10,8 +10,6 @@ use crate::schedule::Schedule;
 use crate::sizing::max_trial_seconds;
 use crate::tuning::{MAX_EXTENSIONS, MAX_OVERDRAFT, MAX_SECOND_TRY, MIN_FIRST_TRIALS};
 
-const DAY: Duration = Duration::from_secs(86_400);
-
 /// The inputs to a case's first plan, kept to make a longer one.
 #[derive(Debug)]
 pub struct Replanner {
@@ -51,12 +49,12 @@ impl Replanner {
         if !case.plan.is_auto_sized {
             granted.calm = current.calm;
         }
-        if case.has_daily_curve() {
+        if case.has_daily_cycle() {
             granted.calm = Duration::from_nanos(
                 granted
                     .calm
                     .as_nanos()
-                    .checked_next_multiple_of(DAY.as_nanos())?,
+                    .checked_next_multiple_of(Duration::DAY.as_nanos())?,
             );
         }
         if granted == current || current.count >= MAX_EXTENSIONS {

@@ -54,11 +54,11 @@ impl TrialTimes {
     }
 }
 
-/// Returns true if a case is nonstationary: it has a trace, a daily curve, or incidents. Such cases
+/// Returns true if a case is nonstationary: it has a trace, a daily cycle, or incidents. Such cases
 /// get more trials rather than longer ones, and are only comparable over the same time span.
 pub fn has_timeline(case: &Case) -> bool {
     let has_trace = case.client_groups.iter().any(|group| group.trace.is_some());
-    has_trace || case.has_daily_curve() || case.has_incidents()
+    has_trace || case.has_daily_cycle() || case.has_incidents()
 }
 
 /// Returns the warm-up a case requires. Only trace replay needs one, since all other clients start
@@ -89,7 +89,7 @@ pub(crate) fn choose_duration(
     }
 
     let mut end = recovery_end(case, incidents, warmup, scale);
-    if case.has_daily_curve() {
+    if case.has_daily_cycle() {
         end = warmup + DAY * ((end - warmup) / DAY).ceil().max(1.0);
     } else if end == 0.0 {
         let measured = from_seconds(round_up(steady_duration(case, scale)));

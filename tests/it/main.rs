@@ -39,6 +39,8 @@ mod disabled_settings;
 mod docs;
 /// Scripted user journeys.
 mod flows;
+/// The daily limits of a free plan.
+mod free_plan;
 /// The game page and its embedded results.
 mod game;
 /// Golden tests for the published results and README output.

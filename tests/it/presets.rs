@@ -47,3 +47,36 @@ fn jurisdiction_keeps_caches() {
         assert!(hit_ratio > 0.9, "{regions}: {hit_ratio}");
     }
 }
+
+/// Reading a write back through the same cache fails exactly when the write didn't go through it.
+#[test]
+fn names_the_assumption_that_decides_a_result() {
+    let text = indoc::indoc! {"
+        trials = 4
+        duration = '10min'
+        namespace.kv = { system = 'workers-kv', keys = 100_000 }
+
+        [client.user]
+        at = 'FRA'
+        arrivals.poisson = '2/s'
+        steps = [{ read = 'kv' }, { write = 'kv' }, { read = 'kv', after = '1s' }]
+    "};
+    let names_it = |options: &str| {
+        let dir = TestDir::empty().file("s.toml", text);
+        let output = dir.edgelag(&format!("run s.toml{options}")).run().exits(0);
+        output
+            .unwrapped_stdout()
+            .contains("assumed write_through = 0.9")
+    };
+
+    assert!(names_it(""));
+    assert!(
+        !names_it(" --set upper.ttl=1h"),
+        "the upper tier can keep an old value"
+    );
+    assert!(!names_it(" --set write_through=0.9"), "the user set it");
+    assert!(
+        !names_it(" --set edge.sub_caches=4"),
+        "there's another cause"
+    );
+}

@@ -383,7 +383,10 @@ fn in_order_change_with_older_timestamp_is_not_overwrite() {
 #[test]
 #[ignore = "slow"]
 fn version_check_fixes_out_of_order_overwrites() {
-    let fixes = Fixes::with_options(OVERWRITING, "--trials 12 --count 2");
+    let fixes = Fixes::with_options(
+        OVERWRITING,
+        "--trials 12 --count 2 --require staleness.p99<2.1s",
+    );
 
     assert_eq!(fixes.json["reads"][1]["cause"], "overwritten");
     assert_contains(

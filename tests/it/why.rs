@@ -6,5 +6,6 @@ pub(crate) mod fixes;
 mod flow_fixes;
 mod inputs;
 mod known;
+mod load;
 mod reasons;
 mod typical;

@@ -12,8 +12,8 @@ use itertools::Itertools;
 use edgelag_base::{Duration, SourceFile};
 use edgelag_experiment::{Assessment, Decision, MetricValue, Status, TimeSearch};
 use edgelag_explain::{
-    Fix, FixCandidate, FixChange, FixComparison, FixPlan, FixTarget, RejectedFix, TestedFix,
-    TimedFix,
+    Fix, FixCandidate, FixChange, FixComparison, FixPlan, FixTarget, LoadProblem, RejectedFix,
+    TestedFix, TimedFix,
 };
 use edgelag_model::case::Case;
 use edgelag_model::replication::CustomPolicies;
@@ -45,10 +45,10 @@ const MIN_SEARCH_STEPS: u32 = 4;
 enum Criterion {
     /// All listed thresholds must pass.
     Thresholds(Vec<String>),
-    /// The point estimate for `metric` after the first round of trials must not exceed `limit`.
+    /// The point estimate for `target` after the first round of trials must not exceed `limit`.
     /// This check only guides the search, so it needs no confidence interval. The final comparison
     /// measures the fix's actual effect.
-    Estimate { metric: String, limit: f64 },
+    Estimate { target: FixTarget, limit: f64 },
 }
 
 /// Simulates candidate fixes against a baseline case.
@@ -84,6 +84,29 @@ pub fn expected_trials(case: &Case, plan: &FixPlan) -> u64 {
 }
 
 impl FixTester<'_> {
+    /// Runs the unchanged case, and describes its worst failure if that is one of load or cost.
+    ///
+    /// # Errors
+    /// Fails if a trial exceeds its limits or `on_progress` cancels.
+    pub fn load_problem(&self) -> Result<Option<LoadProblem>, Error> {
+        let runner = FixRunner {
+            tester: self,
+            budget: FixBudget::new(self.case, self.depth, 1),
+        };
+        let settings = runner.evaluation_settings(&runner.all_thresholds(), None);
+        let results = runner.run(runner.load(&[baseline()], &settings)?)?;
+
+        Ok(results.with_bundle(|bundle| {
+            let decision = bundle.decision();
+            let verdict = bundle
+                .summary(&decision, Verbosity::Normal)
+                .lines
+                .into_iter()
+                .next()?;
+            LoadProblem::new(decision.candidates.first()?, verdict)
+        }))
+    }
+
     /// Compares the fixes in `plan` against the baseline. Returns `None` if the plan has no
     /// candidates.
     ///
@@ -122,21 +145,9 @@ impl FixRunner<'_> {
         } else {
             None
         };
-        let thresholds = self
-            .tester
-            .case
-            .thresholds
-            .iter()
-            .map(|threshold| threshold.text.clone());
-        let common_settings = self.evaluation_settings(
-            &thresholds.unique().collect_vec(),
-            Some(&plan.target.metric()),
-        );
+        let common_settings = self.evaluation_settings(&self.all_thresholds(), Some(&plan.target));
 
-        let mut fixes = vec![Fix {
-            name: BASELINE_LABEL.to_owned(),
-            ..Fix::combined([])
-        }];
+        let mut fixes = vec![baseline()];
         let mut rejected = Vec::new();
         for candidate in &plan.candidates {
             self.budget.start_search(remaining_searches);
@@ -183,6 +194,11 @@ impl FixRunner<'_> {
         Ok((comparison, results))
     }
 
+    fn all_thresholds(&self) -> Vec<String> {
+        let thresholds = self.tester.case.thresholds.iter();
+        thresholds.map(|it| it.text.clone()).unique().collect()
+    }
+
     fn needs_search(&self, FixCandidate(changes): &FixCandidate) -> bool {
         match &changes[..] {
             [FixChange::Fixed(_)] => false,
@@ -210,8 +226,7 @@ impl FixRunner<'_> {
             return Ok(None);
         }
 
-        let metric = target.metric();
-        let settings = self.evaluation_settings(&thresholds, Some(&metric));
+        let settings = self.evaluation_settings(&thresholds, Some(target));
         let baseline = self.assess(&self.load(&[Fix::combined([])], &settings)?)?;
 
         let failing_checks = baseline
@@ -228,7 +243,10 @@ impl FixRunner<'_> {
         Ok(match baseline.objective_value() {
             Some(failures) if target.is_flow_metric() && failures.value() > 0.0 => {
                 let limit = TARGET_FAILURE_FRACTION * failures.value();
-                Some(Criterion::Estimate { metric, limit })
+                Some(Criterion::Estimate {
+                    target: target.clone(),
+                    limit,
+                })
             }
             _ => None,
         })
@@ -347,12 +365,22 @@ impl FixRunner<'_> {
     }
 
     /// Builds overrides that apply the budget, replace the scenario's thresholds with `thresholds`,
-    /// and make `metric` (if any) the objective to minimize.
-    fn evaluation_settings(&self, thresholds: &[String], metric: Option<&str>) -> Vec<String> {
+    /// and make `target` (if any) the objective.
+    fn evaluation_settings(
+        &self,
+        thresholds: &[String],
+        target: Option<&FixTarget>,
+    ) -> Vec<String> {
+        let [unused, sense] = if target.is_some_and(FixTarget::is_maximized) {
+            ["minimize", "maximize"]
+        } else {
+            ["maximize", "minimize"]
+        };
+        let metric = target.map_or_else(|| "off".to_owned(), FixTarget::metric);
         vec![
             self.budget.setting.clone(),
-            "maximize=off".to_owned(),
-            format!("minimize={}", toml::Value::from(metric.unwrap_or("off"))),
+            format!("{unused}=off"),
+            format!("{sense}={}", toml::Value::from(metric)),
             format!("require={}", toml::Value::from(thresholds.to_vec())),
         ]
     }
@@ -360,7 +388,7 @@ impl FixRunner<'_> {
     fn load_step(&self, fix: Fix, criterion: &Criterion) -> Result<Scenario, LoadError> {
         let settings = match criterion {
             Criterion::Thresholds(thresholds) => self.evaluation_settings(thresholds, None),
-            Criterion::Estimate { metric, .. } => self.evaluation_settings(&[], Some(metric)),
+            Criterion::Estimate { target, .. } => self.evaluation_settings(&[], Some(target)),
         };
         self.load(&[fix], &settings)
     }
@@ -408,6 +436,13 @@ impl FixRunner<'_> {
         }
         let output = pipeline.aggregate(&completed_trials, &store, ResultDetail::Estimates)?;
         Ok(Results::for_fixes(scenario, output))
+    }
+}
+
+fn baseline() -> Fix {
+    Fix {
+        name: BASELINE_LABEL.to_owned(),
+        ..Fix::combined([])
     }
 }
 

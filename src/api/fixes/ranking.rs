@@ -16,6 +16,9 @@ const BASELINE: usize = 0;
 /// threshold that the baseline doesn't pass.
 const SOLVED_FRACTION: f64 = 2.0 * super::TARGET_FAILURE_FRACTION;
 
+/// Without a threshold to pass, a fix must cut the target metric to this fraction of the baseline.
+const WORTHWHILE_FRACTION: f64 = 0.5;
+
 /// Guardrail metrics. A significant regression in either one disqualifies a fix.
 const ERROR_RATES: [MetricKey; 2] = [MetricKey::READ_ERROR_RATE, MetricKey::WRITE_ERROR_RATE];
 
@@ -26,6 +29,13 @@ const SIDE_EFFECTS: [MetricKey; 6] = [
     MetricKey::READ_P99,
     MetricKey::WRITE_P99,
     MetricKey::ORIGIN_REQUESTS,
+    MetricKey::MONTHLY_COST,
+];
+
+/// The side effects of a fix for load or cost.
+const LOAD_SIDE_EFFECTS: [MetricKey; 3] = [
+    MetricKey::STALE_RATE,
+    MetricKey::READ_P99,
     MetricKey::MONTHLY_COST,
 ];
 
@@ -51,7 +61,12 @@ impl FixRanking<'_> {
 
         // Score on a log scale, so that doubling any metric incurs the same penalty.
         let mut disruption = vec![0.0; finalists.len()];
-        for metric in SIDE_EFFECTS {
+        let side_effects: &[MetricKey] = if self.target.is_load() {
+            &LOAD_SIDE_EFFECTS
+        } else {
+            &SIDE_EFFECTS
+        };
+        for &metric in side_effects {
             let values: Result<Vec<_>, _> = finalists
                 .iter()
                 .map(|&fix| self.decision.candidates[fix].value(metric))
@@ -78,21 +93,30 @@ impl FixRanking<'_> {
     /// solves it, returns the ones that come closest.
     fn solutions(&self) -> Vec<usize> {
         let mut fixes = self.safe_fixes(Status::Pass);
-
-        let mut checks = self.decision.candidates[BASELINE].assessment.checks.iter();
-        if checks.any(|check| {
-            check.status != Status::Pass && self.target.matches_threshold(&check.threshold)
-        }) {
+        if self.has_unmet_threshold() {
             return fixes;
         }
 
-        fixes.retain(|&fix| self.beats(fix, BASELINE));
+        fixes.retain(|&fix| self.beats(fix, BASELINE) && self.is_worthwhile(fix));
         let is_solved =
             |fix: usize| self.residual(fix) <= SOLVED_FRACTION * self.residual(BASELINE);
         let is_beaten_by = |fix, other| is_solved(other) || self.beats(other, fix);
         let is_solution =
             |&fix: &usize| is_solved(fix) || !fixes.iter().any(|&other| is_beaten_by(fix, other));
         fixes.iter().copied().filter(is_solution).collect()
+    }
+
+    /// Returns true if the baseline doesn't pass a threshold on the target.
+    fn has_unmet_threshold(&self) -> bool {
+        let mut checks = self.decision.candidates[BASELINE].assessment.checks.iter();
+        checks.any(|check| {
+            check.status != Status::Pass && self.target.matches_threshold(&check.threshold)
+        })
+    }
+
+    fn is_worthwhile(&self, fix: usize) -> bool {
+        self.has_unmet_threshold()
+            || self.residual(fix) <= WORTHWHILE_FRACTION * self.residual(BASELINE)
     }
 
     /// Formats the recommendation and lists any fixes that raise error rates. `best` comes from
@@ -109,6 +133,9 @@ impl FixRanking<'_> {
 
         let mut lines = vec![match (best, top_contender) {
             (Some(fix), _) => format!("Best fix: {}", self.fixes[fix].name),
+            (None, Some(fix)) if !self.is_worthwhile(fix) => {
+                "No safe fix removes half of the problem".to_owned()
+            }
             (None, Some(fix)) => {
                 format!("Most promising, but inconclusive: {}", self.fixes[fix].name)
             }
@@ -164,16 +191,19 @@ impl FixRanking<'_> {
     }
 
     fn residual(&self, case: usize) -> f64 {
-        self.value(case).map_or(f64::INFINITY, MetricValue::value)
+        let value = self.decision.objective.zip(self.value(case));
+        value.map_or(f64::INFINITY, |(objective, value)| {
+            objective.cost(value.value())
+        })
     }
 }
 
-/// Returns a barely noticeable amount of `metric`: 50 ms, one request per second, or one dollar.
+/// Returns a barely noticeable amount of `metric`: 50 ms, 0.1%, one request per second, or one dollar.
 /// Adding it before taking the log keeps near-zero values from dominating the score.
 fn negligible_amount(metric: MetricKey) -> f64 {
-    if metric.unit() == Unit::Seconds {
-        0.05
-    } else {
-        1.0
+    match metric.unit() {
+        Unit::Seconds => 0.05,
+        Unit::Fraction => 0.001,
+        _ => 1.0,
     }
 }

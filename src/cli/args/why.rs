@@ -28,8 +28,9 @@ pub struct WhyArgs {
     /// Trial number, starting at 0
     #[arg(long, value_name = "N", default_value_t = 0)]
     pub(crate) trial: u32,
-    /// Explain this client's failed flows, filtered by the options below [default: the client whose
-    /// flows fail most often, unless an option selects reads]
+    /// Explain this client's failed flows or lost updates, filtered by the options below; `--at`
+    /// applies only to flows [default: the client whose flows fail most often, unless an option selects
+    /// reads]
     #[arg(long, value_name = "NAME")]
     pub(crate) client: Option<String>,
     /// Filter reads by namespace

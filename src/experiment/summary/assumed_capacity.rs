@@ -21,7 +21,7 @@ pub(super) fn busy_assumed_servers(
     let stations = case
         .namespaces
         .iter()
-        .filter(|namespace| namespace.has_assumed_capacity)
+        .filter(|namespace| namespace.assumed.capacity)
         .flat_map(|namespace| {
             namespace
                 .placement

@@ -64,6 +64,7 @@ pub(super) fn case_rows(trials: &CaseTrials, layout: &RowLayout) -> Vec<SummaryR
 
     let mut rows = rows_in(PhaseTrials::new(trials, phases, None));
     rows.extend(cost::rows(trials, phases));
+    rows.extend(super::daily_limits::rows(trials));
     for phase in phases.iter() {
         let whole = rows_in(PhaseTrials::new(trials, phases, Some(phase)));
         rows.extend(match PhaseTrials::early(trials, phases, phase) {

@@ -4,7 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use itertools::Itertools;
 
-use edgelag_base::{Duration, LocationIx, NamespaceIx, StationIx, geography::great_circle_km};
+use edgelag_base::{
+    Duration, LocationIx, NamespaceIx, ReplicaIx, StationIx, geography::great_circle_km,
+};
 use edgelag_model::case::{Case, MetricKey, Namespace, OpLabel, Phase, Stage};
 use edgelag_model::price::{CostItem, MONTH, Price};
 use edgelag_model::topology::Location;
@@ -391,6 +393,7 @@ fn mean_price_factor(namespace: &Namespace, price: &Price) -> f64 {
     let placement = &namespace.placement;
     let locations = placement
         .replicas()
+        .filter(|&replica| is_billed_for_data(namespace, replica))
         .unique_by(|&replica| placement.enclosing_location(replica));
     let factors: Vec<f64> = locations
         .map(|replica| price.replica_factor(replica))
@@ -467,7 +470,7 @@ fn remote_region_count(case: &Case, namespace: &Namespace) -> u128 {
     for replica in namespace
         .placement
         .replicas()
-        .filter(|&replica| !namespace.policy.is_arbiter(replica))
+        .filter(|&replica| is_billed_for_data(namespace, replica))
     {
         let location = &case.locations[namespace.placement.enclosing_location(replica)];
         if !regions
@@ -480,6 +483,13 @@ fn remote_region_count(case: &Case, namespace: &Namespace) -> u128 {
 
     let copies = usize::from(namespace.policy.copies_per_key(&namespace.placement));
     regions.len().min(copies).saturating_sub(1) as u128
+}
+
+/// Returns true if the bill includes `replica`'s writes, storage, and transfer. A service doesn't charge
+/// for a witness, but one on your own machines receives each write like any other replica.
+fn is_billed_for_data(namespace: &Namespace, replica: ReplicaIx) -> bool {
+    let policy = &namespace.policy;
+    !policy.is_arbiter(replica) && (!policy.is_witness(replica) || namespace.pays_for_machines())
 }
 
 fn is_same_region(a: &Location, b: &Location) -> bool {

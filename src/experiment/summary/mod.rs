@@ -9,6 +9,7 @@ mod case_rows;
 mod case_summary;
 mod conflicts;
 mod cost;
+mod daily_limits;
 mod durations;
 mod early_recovery;
 mod failures;

@@ -184,13 +184,11 @@ impl Shortfall {
         trials: &CaseTrials,
         phases: &Phases,
     ) {
-        const DAY: Duration = Duration::from_secs(86_400);
-
         let case = trials.case;
         let length = case.plan.duration.since(Time::ZERO);
         if !case.has_daily_curve()
             || case.starts_cold
-            || !length.as_nanos().is_multiple_of(DAY.as_nanos())
+            || !length.as_nanos().is_multiple_of(Duration::DAY.as_nanos())
         {
             return;
         }
@@ -198,7 +196,7 @@ impl Shortfall {
         let lead = Time::ZERO.since(case.starts_at());
         for (station, _) in case.limited_stations() {
             let age = backlog_age(trials, phases, station);
-            if age <= lead || age >= DAY {
+            if age <= lead || age >= Duration::DAY {
                 continue;
             }
 

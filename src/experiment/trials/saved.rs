@@ -115,6 +115,7 @@ pub(super) fn empty_trial(case: &Case) -> TrialResult {
         stopped_by: None,
         unknown_queue: None,
         transients: Transients::default(),
+        blocked_nanos: Default::default(),
     }
 }
 

@@ -20,7 +20,7 @@ edgelag_base::named! {
         /// A client location.
         Location = "location",
         /// A client that runs a flow (one with `steps`).
-        Client = "client with steps",
+        Client = "client with steps or updates",
     }
 }
 
@@ -150,7 +150,7 @@ impl WhyError {
                 kind: NameKind::Client,
                 known,
                 ..
-            } if known.is_empty() => "no client of this scenario has `steps`",
+            } if known.is_empty() => "no client of this scenario has `steps` or `updates`",
             WhyError::UnknownName { name, known, .. } => return Some(suggest_names(name, known)),
             WhyError::OpenPlacement => "run the scenario first, and then pass its results folder",
             WhyError::AmbiguousKey { .. } => "select one of them with --namespace",

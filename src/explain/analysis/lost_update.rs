@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use rustc_hash::FxHashMap;
 
-use edgelag_base::NamespaceIx;
+use edgelag_base::{ClientGroupIx, NamespaceIx};
 use edgelag_model::case::Case;
 use edgelag_model::workload::OpKind;
 use edgelag_sim::{History, Record};
@@ -12,6 +12,7 @@ use edgelag_sim::{History, Record};
 use super::facts::ReadHistory;
 use super::flow_explanation::TrialRecording;
 use super::headline::leads_with_lost_updates;
+use super::selection::ReadSelector;
 use super::selection::weighted_median;
 
 /// Two consecutive updates to a key, where the second (`get` and `put`) clobbers the first.
@@ -36,8 +37,6 @@ impl Overwrite {
     /// Picks a typical overwrite if lost updates are the trial's main anomaly. Returns `None`
     /// otherwise.
     pub(super) fn pick(case: &Case, history: &History) -> Option<Overwrite> {
-        let total_weight =
-            |group: &[Overwrite]| group.iter().map(|overwrite| overwrite.weight).sum::<u64>();
         let has_updates = |&index: &NamespaceIx| {
             case.clients(index)
                 .any(|clients| clients.mix.fraction(OpKind::Update) > 0.0)
@@ -51,7 +50,26 @@ impl Overwrite {
                 leads_with_lost_updates(case, &case.namespaces[index].name, rate)
                     .then_some(overwrites)
             })?;
+        Overwrite::typical(overwrites)
+    }
 
+    /// Picks a typical overwrite of an update by the clients in `group` that passes the filters of
+    /// `selector`, if there is one.
+    pub(super) fn pick_for(
+        case: &Case,
+        history: &History,
+        group: ClientGroupIx,
+        selector: &ReadSelector,
+    ) -> Option<Overwrite> {
+        let (mut overwrites, _) = find_overwrites(history, case.client_groups[group].namespace);
+        overwrites.retain(|overwrite| {
+            overwrite.lost.client.client_group == group && selector.matches_filters(&overwrite.lost)
+        });
+        Overwrite::typical(overwrites)
+    }
+
+    /// Picks the median among the overwrites that have the more common cause.
+    fn typical(overwrites: Vec<Overwrite>) -> Option<Overwrite> {
         let (stale, concurrent): (Vec<_>, Vec<_>) =
             overwrites.into_iter().partition(Overwrite::has_stale_get);
         let mut majority = std::cmp::max_by_key(stale, concurrent, |group| total_weight(group));
@@ -80,6 +98,10 @@ impl Overwrite {
             stale,
         }
     }
+}
+
+fn total_weight(overwrites: &[Overwrite]) -> u64 {
+    overwrites.iter().map(|overwrite| overwrite.weight).sum()
 }
 
 /// Returns the measured overwrites in `namespace` and the weighted count of measured updates.

@@ -2,9 +2,10 @@
 
 use std::ops::Range;
 
-use edgelag_base::{Duration, FlowIx, KeyId, LocationIx, NamespaceIx, Time};
+use edgelag_base::{ClientGroupIx, Duration, FlowIx, KeyId, LocationIx, NamespaceIx, Time};
 use edgelag_model::case::{Case, Trace};
 use edgelag_model::topology;
+use edgelag_model::workload::OpKind;
 use edgelag_scenario::Scenario;
 use edgelag_scenario::text::{escape, parse_quantity};
 
@@ -22,8 +23,8 @@ pub struct WhyQuery {
     pub case: Option<String>,
     /// The zero-based trial number.
     pub trial: u32,
-    /// The client whose failed flows to explain. When this is set, the other filters apply to those
-    /// flows. Otherwise, they apply to reads.
+    /// The client whose failed flows or lost updates to explain. When this is set, the other filters
+    /// apply to those, except that `at` selects no update. Otherwise, they apply to reads.
     pub client: Option<String>,
     /// Restricts the query to one namespace.
     pub namespace: Option<String>,
@@ -40,6 +41,13 @@ pub struct WhyQuery {
     /// The maximum number of examples to explain. Defaults to one, or to no limit with
     /// `each_cause`.
     pub count: Option<usize>,
+}
+
+/// A client that a query can ask about.
+#[derive(Clone, Copy)]
+pub(super) enum NamedClient {
+    Flow(FlowIx),
+    Updater(ClientGroupIx),
 }
 
 impl WhyQuery {
@@ -78,16 +86,26 @@ impl WhyQuery {
         self.client.is_some() || !selects_reads
     }
 
-    /// Looks up the named client's flow. Returns `Ok(None)` if the query doesn't name a client.
-    pub(super) fn named_flow(&self, case: &Case) -> Result<Option<FlowIx>, WhyError> {
+    /// Looks up the named client. Returns `Ok(None)` if the query doesn't name one.
+    pub(super) fn named_client(&self, case: &Case) -> Result<Option<NamedClient>, WhyError> {
         let Some(name) = &self.client else {
             return Ok(None);
         };
-        let (flows, names): (Vec<FlowIx>, Vec<&str>) = case
-            .indexed_flows()
-            .map(|(index, flow)| (index, &*flow.name))
-            .unzip();
-        Ok(Some(flows[find_name(NameKind::Client, name, &names)?]))
+
+        let flows = case.indexed_flows();
+        let flows = flows.map(|(index, flow)| (NamedClient::Flow(index), &*flow.name));
+        let updaters = case
+            .client_groups
+            .iter()
+            .enumerate()
+            .filter(|(_, group)| group.step.is_none() && group.mix.fraction(OpKind::Update) > 0.0)
+            .map(|(position, group)| {
+                let index = ClientGroupIx::from_position(position);
+                (NamedClient::Updater(index), &*group.name)
+            });
+
+        let (clients, names): (Vec<NamedClient>, Vec<&str>) = flows.chain(updaters).unzip();
+        Ok(Some(clients[find_name(NameKind::Client, name, &names)?]))
     }
 
     /// Builds a read selector by resolving the query's filters against `case`.

@@ -18,7 +18,7 @@ use super::flow_explanation::{FlowExplanation, TrialRecording};
 use super::flow_selection::{SelectedFlow, pick_flows, worst_flow};
 use super::headline::watched_namespaces;
 use super::lost_update::Overwrite;
-use super::query::WhyQuery;
+use super::query::{NamedClient, WhyQuery};
 use super::selection::{ReadSelector, SelectedRead, SelectedReads, pick};
 
 /// Estimated memory cost of recording one operation.
@@ -128,7 +128,7 @@ impl<'a> RecordedTrial<'a> {
         let case = scenario.cases[position].simulated();
         check_recordable(scenario, case, query.trial)?;
         let selector = query.selector(case)?;
-        let named_flow = query.named_flow(case)?;
+        let named_client = query.named_client(case)?;
 
         let (result, history) =
             record_trial(case, query.trial).map_err(|error| WhyError::Overrun {
@@ -144,17 +144,18 @@ impl<'a> RecordedTrial<'a> {
             flows.clear();
         }
 
-        let client = named_flow.or_else(|| worst_flow(&flows));
-        let find_headline = || {
-            if query.prefers_flows() && named_flow.is_none() {
-                find_headline(case, &history)
-            } else {
-                None
+        let anomaly = match named_client {
+            Some(NamedClient::Flow(flow)) => find_flows(&history, Some(flow), &selector),
+            Some(NamedClient::Updater(group)) => {
+                Overwrite::pick_for(case, &history, group, &selector)
+                    .map(|overwrite| QueryMatch::LostUpdate(Box::new(overwrite)))
             }
+            None if query.prefers_flows() => find_flows(&history, worst_flow(&flows), &selector)
+                .or_else(|| find_headline(case, &history)),
+            None => None,
         };
-        let mut query_match = find_flows(&history, client, &selector)
-            .or_else(find_headline)
-            .unwrap_or_else(|| find_reads(&history, &selector, failed.as_ref()));
+        let mut query_match =
+            anomaly.unwrap_or_else(|| find_reads(&history, &selector, failed.as_ref()));
 
         let default_count = if query.each_cause { usize::MAX } else { 1 };
         let count = query.count.unwrap_or(default_count).max(1);

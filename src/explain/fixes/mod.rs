@@ -8,7 +8,7 @@ mod target;
 
 use edgelag_sim::History;
 
-use crate::analysis::{Example, TrialContext};
+use crate::analysis::{Example, LoadProblem, TrialContext};
 pub use candidate::{Fix, FixCandidate, FixChange, TimedFix};
 use namespace::Symptom;
 pub use target::FixTarget;
@@ -39,6 +39,19 @@ impl FixPlan {
         FixPlan {
             target: FixTarget::new(context.case, example),
             candidates,
+        }
+    }
+
+    /// Plans fixes for the namespace behind `problem`.
+    pub(crate) fn for_load(
+        context: &TrialContext,
+        history: &History,
+        problem: &LoadProblem,
+    ) -> FixPlan {
+        let changes = namespace::load_changes(context, history, problem).into_iter();
+        FixPlan {
+            target: FixTarget::for_load(problem),
+            candidates: changes.map(FixCandidate::from).collect(),
         }
     }
 }

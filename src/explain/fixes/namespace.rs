@@ -1,12 +1,15 @@
-//! Proposes fixes for a namespace's stale reads and lost updates.
+//! Proposes fixes for a namespace's stale reads, lost updates, and load.
 //!
 //! Managed services expose only some settings, so each fix has an `Owner`. Fixes that the user
 //! couldn't apply are dropped.
 
-use edgelag_base::{Duration, NamespaceIx, Probability};
+use edgelag_base::dist::Dist;
+use edgelag_base::words::pluralize;
+use edgelag_base::{Duration, NamespaceIx, Probability, ReplicaIx};
 use edgelag_model::cache::{PurgeSpec, Tier, TierSpec};
-use edgelag_model::case::{AdjustableSetting, Case, ClientGroup, Namespace};
+use edgelag_model::case::{AdjustableSetting, Case, ClientGroup, MetricName, Namespace};
 use edgelag_model::faults::FaultEffect;
+use edgelag_model::price::DailyLimits;
 use edgelag_model::replication::{
     Ack, AckPoint, BackupMode, ConsensusRead, FanOut, PolicyKind, PrimaryBackupSpec, QuorumSizes,
     ReadFrom, ReplicaLags, ReplicationSpec, StalenessBounds,
@@ -16,7 +19,7 @@ use edgelag_sim::oracle::Cause;
 use edgelag_sim::{History, Record};
 
 use super::candidate::{Fix, FixChange, duration_label, duration_setting};
-use crate::analysis::TrialContext;
+use crate::analysis::{LoadProblem, TrialContext, caches_affect};
 use Owner::{Application, Customer, Vendor};
 
 const SECOND: Duration = Duration::from_secs(1);
@@ -72,7 +75,16 @@ pub(super) fn changes(
             "compare-and-set",
             "updates={ compare-and-set = {} }",
         );
-        list.add(Vendor, "update at the owner", "updates=at-owner");
+        let at_owner = [
+            vec![list.qualify("updates=at-owner")],
+            list.without_think_times(),
+        ];
+        list.add_all(Vendor, "update at the owner", at_owner.concat());
+        list.add_all(
+            Application,
+            "read again just before the put",
+            list.without_think_times(),
+        );
     }
     if symptom.loses_updates || !list.causes.is_empty() {
         list.add_migration();
@@ -87,6 +99,30 @@ pub(super) fn changes(
     list.add_read_your_writes();
     list.add_clocks();
     list.add_no_hedging();
+    list.changes
+}
+
+/// Returns the changes that a namespace's users could make to lower its load or its cost.
+pub(super) fn load_changes(
+    context: &TrialContext,
+    history: &History,
+    problem: &LoadProblem,
+) -> Vec<FixChange> {
+    let mut list = ChangeList::new(
+        context,
+        history,
+        Symptom::for_namespace(history, problem.namespace),
+    );
+    list.add_machines(problem);
+    if caches_affect(problem.selector.metric) {
+        list.add_longer_ttls();
+        list.add_cache_tiers();
+    }
+    // The vendor's other products have free plans too, whose limits aren't modeled.
+    match list.namespace.daily_limits() {
+        Some(limits) => list.add_paid_plan(limits),
+        None => list.add_migration(),
+    }
     list.changes
 }
 
@@ -210,9 +246,10 @@ impl<'a> ChangeList<'a> {
         };
 
         let name = preset_named(system).map_or(system, |preset| preset.title);
-        let settings = self
+        let mut settings = self
             .scenario
             .assignments_to_switch(&self.namespace.name, system);
+        settings.extend(self.without_think_times());
         self.push(
             Application,
             FixChange::Fixed(Fix {
@@ -220,6 +257,16 @@ impl<'a> ChangeList<'a> {
                 ..Fix::new(name, settings)
             }),
         );
+    }
+
+    /// Returns the settings that remove the time between each update's get and its put. An owner that
+    /// runs the update itself leaves no such time either.
+    fn without_think_times(&self) -> Vec<String> {
+        let clients = self.context.case.clients(self.symptom.namespace);
+        let paths = clients.map(|group| format!("client.{}", quoted(&group.name)));
+        paths
+            .filter_map(|path| self.scenario.assignment_to_remove(&path, "think"))
+            .collect()
     }
 
     fn add_clocks(&mut self) {
@@ -610,6 +657,110 @@ impl ChangeList<'_> {
     }
 }
 
+/// Fixes for load and cost.
+impl ChangeList<'_> {
+    /// Proposes as many machines as the measured utilization calls for, or else twice as many. For a
+    /// bill, proposes half as many.
+    fn add_machines(&mut self, problem: &LoadProblem) {
+        let current = self.namespace.machines();
+        let factor = match problem.overload {
+            Some(factor) if factor.is_finite() => factor,
+            _ if problem.selector.metric.name == MetricName::Cost => 0.5,
+            _ => 2.0,
+        };
+
+        let machines = (f64::from(current) * factor).ceil() as u32;
+        if machines != current && self.toml_at("concurrency").is_some() {
+            let name = pluralize(machines, "machine");
+            self.add(Vendor, &name, &format!("machines={machines}"));
+        }
+    }
+
+    /// Proposes moving the whole account, with all of its namespaces, off a free plan.
+    fn add_paid_plan(&mut self, limits: &DailyLimits) {
+        let namespaces = self.context.case.namespaces.iter();
+        let mut settings: Vec<String> = namespaces
+            .filter(|namespace| namespace.daily_limits().is_some())
+            .map(|namespace| {
+                let name = quoted(&namespace.name);
+                format!("namespace.{name}.price.list={}", limits.paid_list)
+            })
+            .collect();
+        settings.push(self.qualify(&format!("price.base_per_month={}", limits.paid_fee)));
+        self.add_all(Application, "the paid plan", settings);
+    }
+
+    fn add_longer_ttls(&mut self) {
+        let shared: &[Tier] = if self.tiers_share_ttl() {
+            &[Tier::Edge, Tier::Upper]
+        } else {
+            &[Tier::Edge]
+        };
+        self.add_longer_ttl(Customer(AdjustableSetting::Ttl), "TTL", shared);
+        self.add_longer_ttl(Application, "local TTL", &[Tier::Local]);
+    }
+
+    /// Proposes a longer TTL for those of `tiers` that the namespace has.
+    fn add_longer_ttl(&mut self, owner: Owner, name: &'static str, tiers: &[Tier]) {
+        let tiers: Vec<CacheTier> = tiers.iter().filter_map(|&tier| self.tier(tier)).collect();
+        let ttls = tiers.iter().map(|tier| tier.rules.ttl.mean);
+        if let Some(current) = ttls.max().filter(|&ttl| ttl < Duration::DAY) {
+            let keys = tiers.iter().map(|tier| tier.qualify("ttl")).collect();
+            self.add_longer(owner, name, keys, current.max(SECOND));
+        }
+    }
+
+    /// Adds a fix that lengthens the TTL at each absolute path in `keys`, starting from `current`.
+    fn add_longer(
+        &mut self,
+        owner: Owner,
+        name: &'static str,
+        keys: Vec<String>,
+        current: Duration,
+    ) {
+        let apply = move |time| {
+            let settings = keys
+                .iter()
+                .map(|key| format!("{key}={}", duration_setting(time)));
+            Fix::new(
+                format!("{name} {}", duration_label(time)),
+                settings.collect(),
+            )
+        };
+        let max_increase = current.mul_f64(1_000.0).min(Duration::DAY);
+        let change = FixChange::longer(current, current.mul_f64(4.0), max_increase, apply);
+        self.push(owner, change);
+    }
+
+    /// Proposes the cache tiers that the namespace lacks.
+    fn add_cache_tiers(&mut self) {
+        if let (Some(ttl), None) = (self.toml_at("cache.edge.ttl"), &self.namespace.upper) {
+            let placement = &self.namespace.placement;
+            let replica = self
+                .namespace
+                .policy
+                .initial_leader()
+                .unwrap_or(ReplicaIx(0));
+            let location = &self.context.case.locations[placement.enclosing_location(replica)];
+            let at = toml::Value::from(location.name.as_str());
+            self.add(
+                Customer(AdjustableSetting::Caching),
+                "one upper cache",
+                &format!("cache.upper={{ ttl = {ttl}, at = [{at}] }}"),
+            );
+        }
+        if self.namespace.local.is_none() {
+            let key = self.qualify("cache.local.ttl");
+            self.add_longer(
+                Application,
+                "cache in the application for",
+                vec![key],
+                SECOND,
+            );
+        }
+    }
+}
+
 /// Replication fixes.
 impl ChangeList<'_> {
     fn add_replication(&mut self) {
@@ -770,9 +921,16 @@ impl ChangeList<'_> {
         );
     }
 
-    /// Proposes a staleness bound no higher than the current bound or the worst observed staleness.
+    /// Proposes a staleness bound no higher than the current bound or the replicas' own staleness.
     fn add_bounds(&mut self, policy: &str, bounds: Option<StalenessBounds>) {
-        let max_staleness = self.symptom.max_staleness;
+        // A cache adds its TTL to the staleness, and no bound on the lag can shorten that.
+        let mut max_staleness = self.symptom.max_staleness;
+        if self.namespace.has_caches() {
+            let lags = self.namespace.policy.lags().into_iter();
+            let lags = lags.flat_map(ReplicaLags::distributions).map(Dist::median);
+            max_staleness = max_staleness.min(lags.max().unwrap_or_default());
+        }
+
         let bound = bounds
             .and_then(|bounds| bounds.age)
             .unwrap_or(max_staleness);

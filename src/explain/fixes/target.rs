@@ -1,13 +1,15 @@
 //! Selects the metric that candidate fixes are evaluated on.
 
 use edgelag_base::FlowIx;
-use edgelag_model::case::{Case, MetricKey, MetricSelector, Threshold};
+use edgelag_model::case::{Case, MetricKey, MetricSelector, Polarity, Threshold};
 use edgelag_plan::guarantees::lost_writes_key;
 
-use crate::analysis::{Example, measures_lost_updates, measures_staleness};
+use crate::analysis::{
+    Example, LoadProblem, is_load_metric, measures_lost_updates, measures_staleness,
+};
 
 /// The metric a fix should reduce: a namespace's stale reads, lost writes, or lost updates, or a
-/// client's failed flows.
+/// client's failed flows. For a load problem, it is the metric whose threshold fails.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct FixTarget(MetricSelector);
 
@@ -33,9 +35,23 @@ impl FixTarget {
         FixTarget(selector.in_flow(&case.flows[flow].name))
     }
 
+    pub(super) fn for_load(problem: &LoadProblem) -> FixTarget {
+        FixTarget(problem.selector.clone())
+    }
+
+    /// Returns true if the target is load, cost, or latency, which fixes may trade for staleness.
+    pub fn is_load(&self) -> bool {
+        is_load_metric(self.0.metric)
+    }
+
+    /// Returns true if higher values of the target metric are better.
+    pub fn is_maximized(&self) -> bool {
+        self.0.metric.polarity() == Polarity::Higher
+    }
+
     /// Returns true if the target metric counts failed flows.
     pub fn is_flow_metric(&self) -> bool {
-        self.0.metric.is_flow_metric()
+        self.0.metric.counts_failed_flows()
     }
 
     /// Formats the metric in threshold syntax, such as `stale_rate{namespace="kv"}`.
@@ -60,7 +76,9 @@ impl FixTarget {
     pub fn matches_threshold(&self, threshold: &Threshold) -> bool {
         let selector = &threshold.selector;
         let name = selector.metric.name;
-        let is_same_kind = if self.is_flow_metric() {
+        let is_same_kind = if self.is_load() {
+            name == self.0.metric.name
+        } else if self.is_flow_metric() {
             selector.metric.counts_failed_flows()
         } else {
             measures_staleness(name) || measures_lost_updates(name)

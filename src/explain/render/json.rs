@@ -52,6 +52,9 @@ pub(super) fn json(report: &WhyReport) -> String {
         "fixes": report.fixes.map_or(&[][..], |fixes| &fixes.tested),
         "rejected_fixes": report.fixes.map_or(&[][..], |fixes| &fixes.rejected),
         "results": report.fixes.map(|fixes| &fixes.results),
+        "failed_threshold": report.load_problem.map(|problem| {
+            json!({ "heading": problem.heading, "sentences": problem.sentences })
+        }),
         "reads": reads,
         "flows": flows,
         "lost_updates": lost_updates,

@@ -17,7 +17,7 @@ use edgelag_report::charts::Chart;
 use edgelag_report::text::format::csv_text;
 use edgelag_report::{ReportPart, ResultFile, WHY_TABLE, csv};
 
-use crate::analysis::{Example, SelectionReason, TrialContext};
+use crate::analysis::{Example, LoadProblem, SelectionReason, TrialContext};
 use crate::narrative::Narrative;
 
 /// The output of `why`: examples from one trial and the fixes tested for them.
@@ -28,6 +28,8 @@ pub struct WhyReport<'a> {
     pub trial_context: TrialContext<'a>,
     /// The examples to explain. All are the same `Example` variant.
     pub examples: &'a [Example],
+    /// The failed threshold that is explained in place of any examples.
+    pub load_problem: Option<&'a LoadProblem>,
     /// Fix results for the first example's namespace or flow, or `None` if no fixes were tested.
     pub fixes: Option<&'a FixComparison>,
 }
@@ -64,7 +66,11 @@ impl WhyReport<'_> {
     /// Builds one report section per narrative, followed by one for the fixes. Omits narrative
     /// charts that are already in `existing_charts`.
     pub fn parts(&self, existing_charts: &[Chart]) -> Vec<ReportPart> {
-        let mut parts = Vec::new();
+        let mut parts = Vec::from_iter(self.load_problem.map(|problem| ReportPart {
+            title: problem.heading.clone(),
+            lines: problem.sentences.clone(),
+            ..ReportPart::default()
+        }));
         for (narrative, chart) in self.rendered_narratives().zip(self.charts()) {
             let is_new = existing_charts.iter().all(|other| other.plot != chart.plot);
             parts.push(ReportPart {
@@ -88,6 +94,13 @@ impl WhyReport<'_> {
         let case = self.trial_context.case;
         let mut rows = Vec::new();
 
+        if let Some(problem) = self.load_problem {
+            let row = TableRow::default();
+            rows.push(row.cells(&case.label, "heading", &problem.heading));
+            for sentence in &problem.sentences {
+                rows.push(row.cells(&case.label, "sentence", sentence));
+            }
+        }
         for (position, (narrative, example)) in
             self.rendered_narratives().zip(self.examples).enumerate()
         {

@@ -85,8 +85,22 @@ fn describe_fault(case: &Case, namespace: &Namespace, active: &ActiveFault) -> S
 /// doesn't cover flows.
 pub(crate) fn no_failed_flows_message(query: &WhyQuery, trial: &RecordedTrial) -> String {
     let case = trial.case;
+    if let Some(name) = &query.client
+        && case.flows.iter().all(|flow| *flow.name != **name)
+        && !matches!(trial.query_match, QueryMatch::LostUpdate(_))
+    {
+        let trial_label = trial_name(case, query.trial);
+        return format!(
+            "No update of {}{} was lost in {trial_label}.\n\n",
+            escape(name),
+            query.describe_filters()
+        );
+    }
+
     let has_flows = !trial.flows.is_empty() && !case.flows.is_empty();
-    if !has_flows || matches!(trial.query_match, QueryMatch::FailedFlows(_)) {
+    let is_answered = matches!(trial.query_match, QueryMatch::FailedFlows(_))
+        || (query.client.is_some() && matches!(trial.query_match, QueryMatch::LostUpdate(_)));
+    if !has_flows || is_answered {
         return String::new();
     }
 

@@ -2,6 +2,7 @@
 
 use itertools::Itertools;
 
+use edgelag_model::case::{FlowFailure, MetricKey, MetricSelector};
 use edgelag_report::{describe_sample, shell_quote};
 use edgelag_scenario::text::escape;
 
@@ -24,6 +25,7 @@ impl WhyReport<'_> {
         let paragraphs = [
             escape(title),
             narratives + &self.describe_trial(),
+            self.describe_assumption().unwrap_or_default(),
             other_failures,
         ];
         paragraphs
@@ -34,12 +36,30 @@ impl WhyReport<'_> {
             + "\n"
     }
 
+    /// Names the preset's assumption if it alone makes the example's flow miss its own write.
+    fn describe_assumption(&self) -> Option<String> {
+        let Example::FailedFlow(failed) = self.examples.first()? else {
+            return None;
+        };
+        let case = self.trial_context.case;
+        let flows = MetricSelector::new(MetricKey::FLOW_FAILURES)
+            .in_flow(&case.flows[failed.flow().flow].name);
+
+        let write_through = case.deciding_write_through(&flows)?.as_f64();
+        (failed.flow().cause == FlowFailure::ReadYourWrites).then(|| {
+            format!(
+                "These failures follow from the preset's assumed write_through = {write_through}, the \
+                 share of writes that update their own edge cache."
+            )
+        })
+    }
+
     /// Renders the fixes section for a 100-column terminal. If no fixes were tested, the section
     /// says that no known fix applies. With neither fixes nor examples, it's empty.
     pub fn fixes_to_text(&self) -> String {
         match self.fixes {
             Some(fixes) => format!("\n{}", fixes.to_text()),
-            None if self.examples.is_empty() => String::new(),
+            None if self.examples.is_empty() && self.load_problem.is_none() => String::new(),
             None => "\nNo known fix applies to this system.\n".to_owned(),
         }
     }

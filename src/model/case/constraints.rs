@@ -294,6 +294,7 @@ impl ExecutionConstraints {
             change_stream,
             conflicts,
             quota,
+            price,
 
             has_faults,
             may_fail,
@@ -323,8 +324,7 @@ impl ExecutionConstraints {
             // Not simulated.
             name: _,
             limits: _,
-            has_assumed_capacity: _,
-            price: _,
+            assumed: _,
             list_ttl: _,
         } = namespace;
         let NamespacePlan {
@@ -357,6 +357,10 @@ impl ExecutionConstraints {
         }
         if let Some(quota) = quota {
             constraints |= ExecutionConstraints::for_quota(quota);
+        }
+        if price.as_ref().is_some_and(|it| it.daily_limits.is_some()) {
+            constraints.require(&[TimeOrder, KeysTogether]);
+            constraints.add_blocker(SamplingBlocker::DailyLimits);
         }
 
         if catalog.popularity().is_time_varying() {

@@ -124,7 +124,7 @@ impl DelayEstimator<'_> {
             visibility: _,
             limits: _,
             price: _,
-            has_assumed_capacity: _,
+            assumed: _,
             has_faults: _,
             sharding: _,
             groups: _,

@@ -5,10 +5,12 @@
 //! as ordinary traffic. Only the first step's group generates arrivals. The streams of later steps
 //! just declare their rates.
 
-use edgelag_base::dist::Dist;
-use edgelag_base::{ClientGroupIx, Duration, FlowIx, KeyId, LocationIx, NamespaceIx};
+use itertools::Itertools;
 
-use super::{Case, ClientGroup, MetricSelector};
+use edgelag_base::dist::Dist;
+use edgelag_base::{ClientGroupIx, Duration, FlowIx, KeyId, LocationIx, NamespaceIx, Probability};
+
+use super::{Case, ClientGroup, MetricSelector, UpperTier, UserSessions};
 use crate::conflicts::{Retries, UpdatesSpec};
 use crate::replication::StrongRead;
 use crate::workload::{HomeKeys, OpKind};
@@ -234,6 +236,49 @@ impl Case {
             .iter()
             .filter(|flow| flow_name.is_none_or(|name| *name == flow.name))
             .collect()
+    }
+
+    /// Returns a preset's assumed `write_through` if nothing else can make the users that `selector`
+    /// covers miss their own writes: they read through the very cache that they wrote through.
+    pub fn deciding_write_through(&self, selector: &MetricSelector) -> Option<Probability> {
+        let mut readers = Vec::new();
+        if selector.metric.is_flow_metric() {
+            for flow in self.selected_flows(selector) {
+                let steps = flow.steps.iter().enumerate();
+                for (_, step) in steps.filter(|&(index, _)| flow.requires_own_write(index)) {
+                    let write = &flow.steps[step.requirement?.step];
+                    if step.at != write.at || step.at.len() > 1 {
+                        return None;
+                    }
+                    readers.push(&self.client_groups[step.client_group]);
+                }
+            }
+        } else {
+            readers.extend(self.client_groups.iter().filter(|it| it.sessions.is_some()));
+            if readers.iter().any(|clients| clients.step.is_some()) {
+                return None;
+            }
+        }
+
+        let assumption = |clients: &&ClientGroup| {
+            let namespace = &self.namespaces[clients.namespace];
+            let edge = namespace.edge.as_ref()?;
+            let outlasts_edge = |upper: &UpperTier| {
+                upper.rules.lifetimes().max_served > edge.lifetimes().max_served
+            };
+            let is_only_cause = namespace.assumed.write_through
+                && edge.capacity.is_none()
+                && !namespace.upper.as_ref().is_some_and(outlasts_edge)
+                && namespace.local.is_none()
+                && !namespace.has_faults
+                && edge.sub_caches == 1
+                && !clients
+                    .sessions
+                    .as_ref()
+                    .is_some_and(UserSessions::changes_routes);
+            is_only_cause.then_some(edge.write_through)
+        };
+        readers.iter().map(assumption).all_equal_value().ok()?
     }
 
     /// Returns true if `step` always runs in the same session as the step it depends on. A step in

@@ -62,7 +62,7 @@ pub use metrics::{
     OpLabel, Polarity, Prerequisite, Severity, Stat, TestedBy, TimeCoverage, Unit, WRITE_KINDS,
 };
 pub use namespace::{
-    AdjustableSetting, CacheGroup, Namespace, SystemLimits, UpperTier, Visibility,
+    AdjustableSetting, AssumedValues, CacheGroup, Namespace, SystemLimits, UpperTier, Visibility,
 };
 pub use plan::{Extension, Method, NamespacePlan, ObservationPlan, Plan, Settling};
 pub use rounds::Rounds;

@@ -8,11 +8,11 @@ use edgelag_base::{Bytes, ClientGroupIx, Duration, LocationIx, NamespaceIx, Prob
 use super::{ChangeStream, GroupLayout, LimitedTiers, StationTable};
 use crate::cache::{Lifetimes, PurgeBy, PurgeSpec, Tier, TierSpec};
 use crate::conflicts::{ConflictsSpec, UpdatesSpec};
-use crate::price::{CostItem, Price};
+use crate::price::{CostItem, DailyLimits, Price};
 use crate::quota::QuotaSpec;
 use crate::replication::{CatchUp, Placement, Policy};
 use crate::station::Sharding;
-use crate::workload::Keys;
+use crate::workload::{Keys, OpKind};
 
 /// A set of keys that share a placement, replication policy, and cache tiers.
 #[derive(Clone, Debug)]
@@ -68,8 +68,7 @@ pub struct Namespace {
     /// How long a failed replica takes to restart on another machine with its data intact. `None`
     /// disables restarts.
     pub restart_after: Option<Duration>,
-    /// Whether the replica concurrency limit is just a preset's assumption.
-    pub has_assumed_capacity: bool,
+    pub assumed: AssumedValues,
     /// The modeled system's published limits, if known.
     pub limits: Option<SystemLimits>,
     /// The pricing model, or `None` if cost isn't calculated.
@@ -80,7 +79,31 @@ pub struct Namespace {
     pub may_fail: bool,
 }
 
+/// Which of a namespace's values are just a preset's assumption.
+#[derive(Clone, Copy, Debug)]
+pub struct AssumedValues {
+    /// The replicas' concurrency limit.
+    pub capacity: bool,
+    /// The edge caches' `write_through`.
+    pub write_through: bool,
+}
+
+impl DailyLimits {
+    /// The kinds of request that have a limit. An update is a read and a write.
+    pub const KINDS: [OpKind; 3] = [OpKind::Read, OpKind::Write, OpKind::Delete];
+
+    /// Returns the limit on the requests at `position` in [`DailyLimits::KINDS`].
+    pub fn at(&self, position: usize) -> u64 {
+        [self.reads, self.writes, self.deletes][position]
+    }
+}
+
 impl Namespace {
+    /// Returns the limits of the free plan that the namespace is on, if any.
+    pub fn daily_limits(&self) -> Option<&'static DailyLimits> {
+        self.price.as_ref()?.daily_limits
+    }
+
     /// Returns true if any cache tier is configured.
     pub fn has_caches(&self) -> bool {
         self.local.is_some() || self.edge.is_some() || self.upper.is_some()
@@ -335,6 +358,8 @@ pub struct SystemLimits {
     pub min_regions: Option<usize>,
     /// Maximum number of replica locations; default unlimited.
     pub max_regions: Option<usize>,
+    /// Maximum number of replicas that vote in elections; default unlimited.
+    pub max_voters: Option<u16>,
     /// Maximum combined rate of writes, updates, and deletes across all clients; default unlimited.
     pub writes: Option<Rate>,
     /// Maximum rate of writes to one key; default unlimited. A write counts once per billed `unit`.

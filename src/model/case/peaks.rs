@@ -9,7 +9,6 @@ use crate::replication::ReplicaOpKind;
 use crate::workload::Peak;
 
 const HOUR: Duration = Duration::from_secs(3_600);
-const DAY: Duration = Duration::from_nanos(24 * HOUR.as_nanos());
 
 impl<P> Case<P> {
     pub fn has_daily_curve(&self) -> bool {
@@ -18,6 +17,12 @@ impl<P> Case<P> {
             .iter()
             .flat_map(|clients| &clients.streams);
         streams.any(|stream| stream.process.has_daily_cycle())
+    }
+
+    /// Returns true if only whole days are typical, because traffic or limits follow the time of day.
+    pub fn has_daily_cycle(&self) -> bool {
+        let mut namespaces = self.namespaces.iter();
+        self.has_daily_curve() || namespaces.any(|namespace| namespace.daily_limits().is_some())
     }
 }
 
@@ -82,7 +87,7 @@ impl Case {
             .map(|start| (start, hourly_load(start)))
             .max_by(|(_, a), (_, b)| a.total_cmp(b));
         let first = busiest.map_or(self.plan.warmup, |(start, _)| start);
-        times_from(first, DAY)
+        times_from(first, Duration::DAY)
             .take_while(fits)
             .map(|start| start..start + HOUR)
             .collect()

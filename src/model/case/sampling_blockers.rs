@@ -34,6 +34,7 @@ edgelag_base::named! {
         PrimaryAfterWrite = "primary_after_write",
         LogToken = "token",
         RetryBudget = "retries.budget",
+        DailyLimits = "price.list",
         Tags = "cache.*.purge.by",
         SharedConfirmations = "replication.consensus.reads",
         ReadsInLog = "replication.*.reads",
@@ -76,6 +77,7 @@ impl SamplingBlocker {
             | D::PrimaryAfterWrite
             | D::LogToken
             | D::RetryBudget
+            | D::DailyLimits
             | D::SharedConfirmations
             | D::MessageOrder
             | D::GroupedMessages
@@ -115,6 +117,7 @@ impl SamplingBlocker {
             Self::PrimaryAfterWrite => "reads from the primary after a write of any key",
             Self::LogToken => "has a token with a position in the log of all keys",
             Self::RetryBudget => "shares a retry budget across all keys",
+            Self::DailyLimits => "has daily limits, which count the requests for all keys",
             Self::Tags => "purges by tags, so a write removes other keys",
             Self::SharedConfirmations => "batches leader confirmations across all keys",
             Self::ReadsInLog => "puts the reads of all keys into its log",

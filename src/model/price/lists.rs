@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 use indexmap::IndexMap;
 use serde::Deserialize;
 
-use super::PriceSpec;
+use super::{DailyLimits, PriceSpec};
 
 /// A provider's published pricing for one product.
 #[derive(Clone, Debug, Deserialize)]
@@ -21,6 +21,8 @@ pub struct PriceList {
     pub notes: Vec<String>,
     /// The prices, in the same format as a scenario's price section.
     pub price: PriceSpec,
+    /// The limits that a free plan enforces.
+    pub daily_limits: Option<DailyLimits>,
     /// Relative cost per built-in location, in arbitrary units. The amounts in `price` are for the
     /// first location.
     #[serde(default)]

@@ -1,9 +1,11 @@
 //! Models provider pricing so that simulated usage can be turned into a monthly bill.
 
+mod daily_limits;
 mod lists;
 mod spec;
 mod tariff;
 
+pub use daily_limits::DailyLimits;
 pub use lists::{PriceList, price_lists};
 pub use spec::{Money, PriceSpec};
 pub use tariff::{ItemPrice, Price, Tariff};

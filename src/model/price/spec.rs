@@ -183,6 +183,7 @@ impl PriceSpec {
         Price {
             items,
             replica_factors: Vec::new(),
+            daily_limits: None,
         }
     }
 

@@ -2,7 +2,7 @@
 
 use edgelag_base::ReplicaIx;
 
-use super::CostItem;
+use super::{CostItem, DailyLimits};
 
 /// A namespace's resolved pricing.
 #[derive(Clone, PartialEq, Debug)]
@@ -12,6 +12,8 @@ pub struct Price {
     /// Each replica's regional price multiplier, which applies to machines, requests, and storage.
     /// Empty if prices don't vary by region.
     pub replica_factors: Vec<f64>,
+    /// The limits of a free plan, which the namespaces that have them share.
+    pub daily_limits: Option<&'static DailyLimits>,
 }
 
 /// The billing rules for one cost item.

@@ -69,6 +69,8 @@ pub(super) struct Leadership {
     pub(super) election: Option<Election>,
     /// How long a partitioned leader keeps accepting writes, or `None` if it's never fenced.
     pub(super) fence_after: Option<Duration>,
+    /// How long writes wait for a backup that is down, or `None` if they never stop.
+    pub(super) drop_backup_after: Option<Duration>,
     /// Whether a leader restarts empty after disk loss instead of restoring from other replicas.
     pub(super) wipes_backups: bool,
     /// How many replicas can crash, even with their disks, without losing an acknowledged write.

@@ -10,7 +10,9 @@
 //! tell the difference.)
 
 use std::collections::BTreeMap;
+use std::num::NonZeroU16;
 
+use itertools::Itertools;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -63,6 +65,14 @@ pub struct ConsensusSpec {
     /// Locations of non-voting replicas. Learners receive the log, but writes don't wait for them.
     #[serde(default)]
     pub(crate) learners: Vec<String>,
+    /// Number of locations that vote, as in CockroachDB; default all. The leader's location and those
+    /// nearest to it vote, and the replicas elsewhere are learners. More locations vote if losing one
+    /// would otherwise lose the majority.
+    pub(crate) voting_locations: Option<NonZeroU16>,
+    /// How far closed timestamps trail the present, as in CockroachDB; default 0s. Followers serve only
+    /// closed timestamps, so a `past` read of a more recent one goes to the leader.
+    #[serde(default)]
+    pub(crate) closed_timestamp_lag: Duration,
     /// Election timeout; default 1s. A replica starts an election after one to two timeouts without
     /// hearing from the leader.
     #[serde(default = "defaults::seconds::<1>")]
@@ -297,14 +307,47 @@ impl Roles {
             |&replica: &ReplicaIx| replica == leader || (spec.balance_leaders && can_lead(replica));
 
         let all: ReplicaSet = placement.replicas().collect();
+        let mut voters = all.difference(learners).difference(arbiters);
+        if let Some(count) = spec.voting_locations {
+            voters = nearest_voters(voters, leader, count, placement);
+        }
         Ok(Roles {
             initial_leader: leader,
             initial_leaders: location.into_iter().filter(leads).collect(),
-            voters: all.difference(learners).difference(arbiters),
+            voters,
             witnesses,
             arbiters,
         })
     }
+}
+
+/// Keeps the `voters` in the `count` locations nearest to the leader, starting with its own, and in as
+/// many more as it takes to survive the loss of any one location.
+fn nearest_voters(
+    voters: ReplicaSet,
+    leader: ReplicaIx,
+    count: NonZeroU16,
+    placement: &Placement,
+) -> ReplicaSet {
+    let by_distance = placement.nearest[placement.at[leader]].iter().copied();
+    let locations = std::iter::once(leader)
+        .chain(by_distance.filter(|&replica| voters.contains(replica)))
+        .map(|replica| placement.enclosing_location(replica))
+        .unique();
+
+    let mut kept = ReplicaSet::EMPTY;
+    let mut largest = 0;
+    for (position, location) in locations.enumerate() {
+        if position >= count.get().into() && 2 * largest < kept.count() {
+            break;
+        }
+
+        let is_local = |&replica: &ReplicaIx| placement.enclosing_location(replica) == location;
+        let local: ReplicaSet = voters.iter().filter(is_local).collect();
+        largest = largest.max(local.count());
+        kept = kept.union(local);
+    }
+    kept
 }
 
 /// Resolves `name` to one or more replicas. Fails with an error on `field` if none match.
@@ -770,6 +813,7 @@ impl Protocol for Consensus {
                 },
                 election: Some(election),
                 fence_after: None,
+                drop_backup_after: None,
                 wipes_backups: false,
                 tolerated_crashes,
                 commit_notice: (!self.spec.uncommitted_reads).then_some(self.spec.commit_notice),
@@ -789,7 +833,12 @@ impl Protocol for Consensus {
         from: LocationIx,
         placement: &Placement,
     ) -> impl Iterator<Item = Destination> + Clone {
-        let needs_leader = kind == ReplicaOpKind::Write || self.spec.reads.is_at_leader();
+        let is_too_recent = matches!(
+            self.spec.reads,
+            ConsensusRead::Past(age) if age < self.spec.closed_timestamp_lag
+        );
+        let needs_leader =
+            kind == ReplicaOpKind::Write || self.spec.reads.is_at_leader() || is_too_recent;
         let readable = self.readable(from, placement);
         let nearest = if needs_leader {
             &[]

@@ -4,7 +4,7 @@ use rand::RngExt;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use edgelag_base::{LocationIx, ReplicaIx, RngStream, Time};
+use edgelag_base::{Duration, LocationIx, ReplicaIx, RngStream, Time};
 
 /// RNG substream label for breaking ties between equidistant replicas.
 const TIE_BREAK_LABEL: u64 = 0x71E5;
@@ -248,6 +248,20 @@ impl Placement {
             Some(down_since) => down_since[replica],
             None => Time::NEVER,
         }
+    }
+
+    /// Iterates over the replicas that `primary` has known to be down for at least `delay`. A deposed
+    /// primary drops none, since only the failover manager can let it go on alone.
+    pub fn dropped_backups(
+        &self,
+        primary: ReplicaIx,
+        delay: Duration,
+        now: Time,
+    ) -> impl Iterator<Item = ReplicaIx> {
+        let is_deposed = self.leader.is_some_and(|leader| leader != primary);
+        self.replicas_except(primary).filter(move |&backup| {
+            !is_deposed && self.down_since(self.at[primary], backup) <= now.earlier_by(delay)
+        })
     }
 
     /// Returns true if `location` has detected that `replica` is down or unreachable.

@@ -74,6 +74,11 @@ pub struct PrimaryBackupSpec {
     /// Fencing timeout: how long an isolated primary keeps accepting writes, like
     /// `min-replicas-max-lag` in Redis or `ttl` in Patroni; default unlimited.
     pub(crate) fence_after: Option<Duration>,
+    /// How long a backup must be down before writes stop waiting for it, as with Patroni's
+    /// `synchronous_mode`; default never, as with `synchronous_mode_strict`. Applies to the
+    /// `synchronous` and `semi-synchronous` modes. A backup that missed writes this way isn't promoted
+    /// until it has caught up.
+    pub(crate) drop_backup_after: Option<Duration>,
     /// Whether a primary that loses its disk and isn't replaced restarts empty and wipes its
     /// backups, like Redis without persistence. By default, the primary first restores its data
     /// from the backups.
@@ -96,6 +101,7 @@ impl PrimaryBackupSpec {
 
         let backup_settings = [
             ("fence_after", self.fence_after.is_some()),
+            ("drop_backup_after", self.drop_backup_after.is_some()),
             ("wipes_backups", self.wipes_backups),
         ];
         for (key, is_set) in backup_settings {
@@ -256,6 +262,8 @@ pub struct PrimaryBackup {
     promotable: ReplicaSet,
     promote_after: Option<Duration>,
     fence_after: Option<Duration>,
+    /// Set only if writes wait for a fixed, nonzero number of backups.
+    drop_backup_after: Option<Duration>,
     wipes_backups: bool,
     bounds: Option<StalenessBounds>,
 }
@@ -300,6 +308,9 @@ impl PrimaryBackup {
             },
             promote_after: spec.promote_after,
             fence_after: spec.fence_after,
+            drop_backup_after: spec
+                .drop_backup_after
+                .filter(|_| matches!(required_acks, RequiredAcks::Exactly(1..))),
             wipes_backups: spec.wipes_backups,
             bounds: spec.bounds,
         })
@@ -340,6 +351,32 @@ impl PrimaryBackup {
             context.placement.down_since(write.coordinator, backup) > context.now.earlier_by(lease)
         });
         serving.count() as u16
+    }
+
+    /// Counts the backups that `write`'s primary no longer waits for.
+    fn count_dropped_backups(&self, write: &ReplicaOp, context: &PolicyContext) -> u16 {
+        let PolicyContext { placement, now, .. } = *context;
+        self.drop_backup_after.map_or(0, |delay| {
+            let dropped = placement.dropped_backups(write.serving_replica(), delay, now);
+            dropped.count() as u16
+        })
+    }
+
+    /// Checks `write` again in a while if it's waiting for a backup that may yet be dropped.
+    fn await_drop(&self, write: &ReplicaOp, context: &mut PolicyContext) {
+        let Some(delay) = self.drop_backup_after.filter(|_| !write.has_quorum) else {
+            return;
+        };
+
+        let placement = context.placement;
+        let down_since = Self::backups(write, placement)
+            .filter(|&backup| placement.is_known_down(write.coordinator, backup))
+            .map(|backup| placement.down_since(write.coordinator, backup));
+        // An outage may not have been detected yet.
+        let latest = down_since.fold(write.started_at, Time::max);
+        if context.now < latest + delay {
+            context.start_timer(Timer::WaitOver, ACK_TIMEOUT);
+        }
     }
 
     /// Returns true if `backup` knows that too many backups are cut off from the primary for a
@@ -388,7 +425,10 @@ impl PrimaryBackup {
 
         match self.required_acks {
             // Asynchronous writes need no acks, so they commit here.
-            RequiredAcks::Exactly(_) => self.try_commit(write, context),
+            RequiredAcks::Exactly(_) => {
+                self.try_commit(write, context);
+                self.await_drop(write, context);
+            }
             RequiredAcks::AllUp { .. } => context.start_timer(Timer::WaitOver, ACK_TIMEOUT),
         }
 
@@ -423,7 +463,9 @@ impl PrimaryBackup {
     /// Commits `write` if enough backups have acknowledged it.
     fn try_commit(&self, write: &mut ReplicaOp, context: &mut PolicyContext) {
         let needed = match self.required_acks {
-            RequiredAcks::Exactly(count) => count,
+            RequiredAcks::Exactly(count) => {
+                count.min(self.backup_count - self.count_dropped_backups(write, context))
+            }
             // The ack timeout has expired, so treat unresponsive backups as down.
             RequiredAcks::AllUp { at_least } if context.now >= write.started_at + ACK_TIMEOUT => {
                 at_least
@@ -521,7 +563,9 @@ impl Protocol for PrimaryBackup {
         };
 
         let waits_for_all = matches!(self.required_acks, RequiredAcks::Exactly(count) if count == self.backup_count);
-        let are_backups_fresh = waits_for_all && !self.propagator.lags.delays_any_replay();
+        let are_backups_fresh = waits_for_all
+            && self.drop_backup_after.is_none()
+            && !self.propagator.lags.delays_any_replay();
 
         Capabilities {
             copies: ReplicationScope::Everywhere,
@@ -530,6 +574,7 @@ impl Protocol for PrimaryBackup {
                 balanced: ReplicaSet::EMPTY,
                 election: promotion,
                 fence_after: self.fence_after,
+                drop_backup_after: self.drop_backup_after,
                 wipes_backups: self.wipes_backups,
                 tolerated_crashes: if self.wipes_backups {
                     0
@@ -616,6 +661,7 @@ impl Protocol for PrimaryBackup {
             }
             (Participant::Coordinator, Message::Timer(Timer::WaitOver)) => {
                 self.try_commit(replica_op, context);
+                self.await_drop(replica_op, context);
             }
             _ => unreachable!("primary-backup never sends {message:?} to {at:?}"),
         }

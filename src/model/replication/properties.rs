@@ -57,6 +57,24 @@ impl Policy {
             .is_some_and(|election| election.arbiters.contains(replica))
     }
 
+    /// Returns true if `replica` votes and keeps the log, but no copy of the data to serve.
+    pub fn is_witness(&self, replica: ReplicaIx) -> bool {
+        let election = self.election().filter(|election| !election.is_promotion());
+        election.is_some_and(|election| {
+            election.voters.contains(replica)
+                && !election
+                    .electable
+                    .union(election.arbiters)
+                    .contains(replica)
+        })
+    }
+
+    /// Returns the number of replicas that vote in elections, or `None` if there are no elections.
+    pub fn voter_count(&self) -> Option<u16> {
+        let election = self.election().filter(|election| !election.is_promotion());
+        Some(election?.voters.count())
+    }
+
     /// Returns the first stand-in replica, or `None` unless the policy is a sloppy quorum. All
     /// later replicas are stand-ins too.
     pub fn first_stand_in(&self) -> Option<ReplicaIx> {
@@ -199,6 +217,11 @@ impl Policy {
     #[inline]
     pub fn fence_after(&self) -> Option<Duration> {
         self.leadership()?.fence_after
+    }
+
+    /// Returns how long writes wait for a backup that is down, or `None` if they never stop.
+    pub fn drop_backup_after(&self) -> Option<Duration> {
+        self.leadership()?.drop_backup_after
     }
 
     /// Returns how many replicas can crash, even with their disks, without losing an acknowledged

@@ -110,7 +110,7 @@ impl ReplicaOp {
     /// # Panics
     /// Panics if the policy routes requests to coordinators rather than replicas.
     #[inline]
-    pub(super) fn serving_replica(&self) -> ReplicaIx {
+    pub fn serving_replica(&self) -> ReplicaIx {
         self.replica
             .expect("the policy routes requests to a replica")
     }

@@ -2,6 +2,7 @@
 
 use edgelag_experiment::MetricValue;
 use edgelag_model::case::{MetricKey, MetricName, MetricSelector, OpLabel, Stat, TimeCoverage};
+use edgelag_model::workload::OpKind;
 
 use super::DecidedRun;
 use super::labels::counts_events;
@@ -63,6 +64,18 @@ impl Claim {
             return Claim {
                 before: format!("{requests}{keys}{scope} {verb} for "),
                 after: Some(after),
+            };
+        }
+
+        if metric.name == MetricName::BlockedTime {
+            let requests = match metric.op {
+                OpLabel::Op(kind) => kind.name(),
+                OpLabel::AllWrites => OpKind::Write.name(),
+                _ => "request",
+            };
+            return Claim {
+                before: format!("the daily limit blocks {requests}s for "),
+                after: Some(String::new()),
             };
         }
 

@@ -2,10 +2,11 @@
 
 use itertools::Itertools;
 
+use edgelag_base::{Duration, Time};
 use edgelag_experiment::{Candidate, Decision, MainCause, MetricValue, digits_to_distinguish};
 use edgelag_model::case::{
     Case, IncidentKind, LocationFilter, MetricKey, MetricName, MetricSelector, Phase, Polarity,
-    Stage, TimeFilter, Unit,
+    Stage, Stat, TimeFilter, Unit,
 };
 use edgelag_scenario::text::escape;
 use edgelag_sim::oracle::Cause;
@@ -209,7 +210,13 @@ impl DecidedRun<'_> {
 
     /// Formats a value numerically even if it is zero, for sentences where "never" wouldn't fit.
     pub(super) fn number_text(&self, metric: MetricKey, value: &MetricValue) -> String {
-        format_metric_value(metric, value, self.extra_digits(metric, value.value()))
+        let text = format_metric_value(metric, value, self.extra_digits(metric, value.value()));
+        if metric.name != MetricName::BlockedTime || value.value() == 0.0 {
+            return text;
+        }
+
+        let start = Time::ZERO + (Duration::DAY - Duration::from_secs_f64(value.value()));
+        format!("{text} from {} UTC", start.time_of_day())
     }
 
     /// Formats a value for display without its confidence interval, adding an uncertainty marker if
@@ -299,7 +306,20 @@ impl DecidedRun<'_> {
             return Some(format!("a hot key, which fills {load} of one machine"));
         }
 
-        let label = match candidate.main_cause(selector)? {
+        let main_cause = candidate.main_cause(selector);
+        let misses_own_write = selector.metric.name == MetricName::ReadYourWritesViolations
+            || main_cause == Some(MainCause::Failure(Stat::ReadYourWrites));
+        if misses_own_write
+            && value.value() > 0.0
+            && let Some(write_through) = candidate.case().deciding_write_through(selector)
+        {
+            return Some(format!(
+                "the preset's assumed write_through = {}",
+                write_through.as_f64()
+            ));
+        }
+
+        let label = match main_cause? {
             MainCause::Stale(cause) => cause_label(cause),
             MainCause::Failure(cause) => cause.label(),
         };

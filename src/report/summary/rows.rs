@@ -10,7 +10,7 @@ use edgelag_base::NamespaceIx;
 use edgelag_experiment::{MetricValue, has_gap};
 use edgelag_model::case::{
     Case, IncidentKind, LocationFilter, MetricKey, MetricName, MetricSelector, Namespace, OpLabel,
-    Stat, Threshold,
+    Severity, Stat, Threshold,
 };
 use edgelag_model::workload::OpKind;
 
@@ -22,7 +22,7 @@ use super::{DecidedRun, Verbosity};
 pub(super) const MAX_PARTS: usize = 8;
 
 /// The metrics that get a row without being requested, in table order. See [`applies`].
-pub(super) const DEFAULT_METRICS: [MetricKey; 26] = [
+pub(super) const DEFAULT_METRICS: [MetricKey; 28] = [
     MetricKey::LOST_WRITES,
     MetricKey::LOST_WRITE_RATE,
     MetricKey::DOWNTIME.with_op(OpLabel::READ),
@@ -30,6 +30,8 @@ pub(super) const DEFAULT_METRICS: [MetricKey; 26] = [
     MetricKey::FAILED_REQUESTS.with_op(OpLabel::READ),
     MetricKey::FAILED_REQUESTS.with_op(OpLabel::WRITE),
     MetricKey::RECOVERY,
+    MetricKey::mean(OpKind::Read, MetricName::BlockedTime),
+    MetricKey::mean(OpKind::Write, MetricName::BlockedTime).with_op(OpLabel::AllWrites),
     MetricKey::READ_ERROR_RATE,
     MetricKey::WRITE_ERROR_RATE,
     MetricKey::FLOW_FAILURES,
@@ -99,7 +101,22 @@ pub(super) fn candidates<'a>(
     let mut rows = requested(run);
     let defaults = match verbosity {
         Verbosity::Normal => DEFAULT_METRICS.to_vec(),
-        Verbosity::WithTradeOffs => TRADE_OFFS.to_vec(),
+        // A fix for anything but an anomaly may be paid for with staleness.
+        Verbosity::WithTradeOffs => {
+            let objective = run.decision.objective.map(|it| it.selector.metric);
+            let is_anomaly = objective.is_some_and(|metric| {
+                matches!(
+                    metric.severity(),
+                    Severity::LostWrites
+                        | Severity::FailedFlows
+                        | Severity::LostUpdates
+                        | Severity::StaleReads
+                )
+            });
+            let staleness = [MetricKey::STALE_RATE, MetricKey::MAX_STALENESS];
+            let staleness = staleness.into_iter().filter(|_| !is_anomaly);
+            staleness.chain(TRADE_OFFS).collect()
+        }
         Verbosity::Everything => MetricKey::all().collect(),
     };
     rows.extend(
@@ -141,6 +158,7 @@ pub(super) fn applies(cases: &[&Case], metric: MetricKey, values: &[&MetricValue
     let can_be_affected = match metric.name {
         MetricName::ErrorRate | MetricName::LongestOutage => is_positive || any_case(has_fault),
         MetricName::FailedRequests
+        | MetricName::BlockedTime
         | MetricName::Recovery
         | MetricName::NotFound
         | MetricName::FlowFallbacks => is_positive,
@@ -199,6 +217,7 @@ pub(super) fn split_by_namespace_or_flow(
     let metric = selector.metric;
     let is_narrowed = selector.namespace.is_some() || selector.flow.is_some();
     let is_case_wide = matches!(metric, MetricKey::MONTHLY_COST | MetricKey::THROUGHPUT)
+        || metric.name == MetricName::BlockedTime
         || metric.is_server_metric();
     if is_narrowed || is_case_wide {
         return vec![selector];

@@ -6,6 +6,7 @@
 pub(crate) mod async_fallback;
 pub(crate) mod caches;
 pub(crate) mod clients;
+pub(crate) mod daily_limits;
 pub(crate) mod faults;
 pub(crate) mod missing_results;
 pub(crate) mod names;

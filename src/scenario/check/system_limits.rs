@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use itertools::Itertools;
 
 use edgelag_base::{Bytes, Duration, KeyId, NamespaceIx, Rate, Time};
-use edgelag_model::case::{Case, ClientGroup, Namespace, TrafficStream};
+use edgelag_model::case::{Case, ClientGroup, Namespace, SystemLimits, TrafficStream};
 use edgelag_model::price::CostItem;
 use edgelag_model::workload::OpKind;
 
@@ -81,27 +81,7 @@ fn find_violations(case: &Case, index: NamespaceIx, scope: &str) -> Vec<Exceeded
         report("keys", format!("{keys} keys{scope}; the limit is {limit}"));
     }
 
-    let placement = &namespace.placement;
-    let regions = placement
-        .replicas()
-        .unique_by(|&replica| placement.enclosing_location(replica))
-        .count();
-    if let Some(minimum) = limits.min_regions
-        && regions < minimum
-    {
-        report(
-            "min_regions",
-            format!("fewer than {minimum} regions{scope}"),
-        );
-    }
-    if let Some(limit) = limits.max_regions
-        && regions > limit
-    {
-        report(
-            "max_regions",
-            format!("{regions} regions{scope}; the limit is {limit}"),
-        );
-    }
+    check_placement(namespace, limits, scope, &mut report);
 
     if let Some(limit) = limits.writes.map(Rate::as_per_second) {
         let writes = highest_write_rate(case, index);
@@ -149,6 +129,45 @@ fn find_violations(case: &Case, index: NamespaceIx, scope: &str) -> Vec<Exceeded
     }
 
     violations
+}
+
+/// Reports the key and a description of each limit that the namespace's replicas exceed.
+fn check_placement(
+    namespace: &Namespace,
+    limits: &SystemLimits,
+    scope: &str,
+    mut report: impl FnMut(&'static str, String),
+) {
+    let placement = &namespace.placement;
+    let regions = placement
+        .replicas()
+        .unique_by(|&replica| placement.enclosing_location(replica))
+        .count();
+    if let Some(minimum) = limits.min_regions
+        && regions < minimum
+    {
+        report(
+            "min_regions",
+            format!("fewer than {minimum} regions{scope}"),
+        );
+    }
+    if let Some(limit) = limits.max_regions
+        && regions > limit
+    {
+        report(
+            "max_regions",
+            format!("{regions} regions{scope}; the limit is {limit}"),
+        );
+    }
+
+    if let Some((limit, voters)) = limits.max_voters.zip(namespace.policy.voter_count())
+        && voters > limit
+    {
+        report(
+            "max_voters",
+            format!("{voters} voters{scope}; the limit is {limit}, so make the others `learners`"),
+        );
+    }
 }
 
 /// Describes an edge cache TTL or trace TTL below `minimum`, if there is one.

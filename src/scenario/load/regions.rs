@@ -30,7 +30,13 @@ const ARBITERS: &str = "consensus.arbiters";
 const LEARNERS: &str = "consensus.learners";
 
 /// Primary-backup settings that require at least one backup.
-const BACKUP_KEYS: [&str; 4] = ["mode", "acknowledge", "fence_after", "wipes_backups"];
+const BACKUP_KEYS: [&str; 5] = [
+    "mode",
+    "acknowledge",
+    "fence_after",
+    "drop_backup_after",
+    "wipes_backups",
+];
 
 /// The smallest consensus group that tolerates one failure.
 const MIN_CONSENSUS_NODES: u32 = 3;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde::de::DeserializeOwned;
 
-use edgelag_model::case::Case;
+use edgelag_model::case::{AssumedValues, Case};
 use edgelag_model::replication::CustomPolicies;
 
 use super::cases::resolve_cases;
@@ -25,9 +25,8 @@ pub struct SingleCase {
     /// This case's name in the user's `variant` table, if it was defined there.
     variant: Option<String>,
     unmodified_systems: BTreeSet<String>,
-    /// The namespaces whose `concurrency` is an assumed value from a preset. This list is needed
-    /// because the merged TOML doesn't record provenance.
-    assumed_capacities: Vec<String>,
+    /// Each namespace's name and assumed values. The merged TOML doesn't record provenance.
+    assumptions: Vec<(String, AssumedValues)>,
 }
 
 impl Scenario {
@@ -44,7 +43,7 @@ impl Scenario {
             text: variant.merged_toml.clone(),
             settings: Vec::new(),
             unmodified_systems: self.inputs[index].unmodified_systems.clone(),
-            assumed_capacities: assumed_capacities(&self.cases[index]),
+            assumptions: assumptions(&self.cases[index]),
             variant: variant.is_in_table.then(|| variant.name.clone()),
         }
     }
@@ -55,16 +54,15 @@ impl Scenario {
             settings: self.inputs[index].settings.clone(),
             variant: None,
             unmodified_systems: self.inputs[index].unmodified_systems.clone(),
-            assumed_capacities: assumed_capacities(&self.cases[index]),
+            assumptions: assumptions(&self.cases[index]),
         }
     }
 }
 
-fn assumed_capacities(case: &Case) -> Vec<String> {
+fn assumptions(case: &Case) -> Vec<(String, AssumedValues)> {
     case.namespaces
         .iter()
-        .filter(|namespace| namespace.has_assumed_capacity)
-        .map(|namespace| namespace.name.clone())
+        .map(|namespace| (namespace.name.clone(), namespace.assumed))
         .collect()
 }
 
@@ -83,18 +81,24 @@ impl SingleCase {
         Ok(case)
     }
 
-    /// Restores `has_assumed_capacity` after a reload, except where `assignments` set the
-    /// namespace's `system` or `concurrency`.
+    /// Marks the assumed values again after a reload, except those that `assignments` replace.
     fn restore_assumptions(&self, case: &mut Case, assignments: &[String]) {
-        for namespace in &mut case.namespaces {
-            let is_replaced = ["system", "concurrency"].iter().any(|key| {
-                let prefix = format!("namespace.{}.{key}=", quoted(&namespace.name));
-                assignments
+        for (name, assumed) in &self.assumptions {
+            let Some(index) = case.find_namespace(name) else {
+                continue;
+            };
+            let is_kept = |key: &str| {
+                let name = quoted(name);
+                let prefixes = ["system", key].map(|key| format!("namespace.{name}.{key}="));
+                !assignments
                     .iter()
-                    .any(|assignment| assignment.starts_with(&prefix))
-            });
-            namespace.has_assumed_capacity |=
-                !is_replaced && self.assumed_capacities.contains(&namespace.name);
+                    .any(|assignment| prefixes.iter().any(|it| assignment.starts_with(it)))
+            };
+
+            let namespace = &mut case.namespaces[index];
+            namespace.assumed.capacity |= assumed.capacity && is_kept("concurrency");
+            namespace.assumed.write_through |=
+                assumed.write_through && is_kept("cache.edge.write_through");
         }
     }
 

@@ -203,10 +203,10 @@ impl Topic {
             [_, "anti_entropy", "every"]
             | [_, "hints", "after" | "retry"]
             | [_, "repair", "after" | "crawler"] => Topic::RepairDelay,
-            [_, "reads", "past"] => Topic::ReadAge,
+            [_, "reads", "past"] | [_, "closed_timestamp_lag"] => Topic::ReadAge,
             [
                 _,
-                "promote_after" | "election_timeout" | "lease" | "failback",
+                "promote_after" | "drop_backup_after" | "election_timeout" | "lease" | "failback",
             ] => Topic::FailoverTime,
             [_, "fence_after"] => Topic::FenceTime,
             [_, "commit_wait"] => Topic::CommitWait,

@@ -47,6 +47,7 @@ use edgelag_plan::{Replanner, Schedule, StartTimes, TrialTimes, UnplannedCase, r
 
 use crate::check::async_fallback::check_async_fallback;
 use crate::check::caches::check_ttls;
+use crate::check::daily_limits::check_daily_limits;
 use crate::check::faults::check_faults;
 use crate::check::names::check_required_tables;
 use crate::check::size_limits::check_location_pairs;
@@ -134,6 +135,7 @@ pub(crate) fn resolve(
     check_capacities(&case, file, &site_locations, &mut errors);
     check_faults(&case, file, &mut errors);
     check_async_fallback(&case, file, &mut errors);
+    check_daily_limits(&case, document, &mut errors);
     check_change_streams(&case, file, &client_specs, &mut errors);
     check_flows(&case, file, &mut errors);
     visibility::check_isolation(&case, file, &mut errors);

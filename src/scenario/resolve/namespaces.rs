@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 use edgelag_base::{ClientGroupIx, Duration, LocationIx, NamespaceIx, ReplicaIx, Spanned};
 use edgelag_model::cache::TierSpec;
-use edgelag_model::case::{ClientGroup, GroupLayout, Namespace, UpperTier};
+use edgelag_model::case::{AssumedValues, ClientGroup, GroupLayout, Namespace, UpperTier};
 use edgelag_model::conflicts::UpdatesSpec;
 use edgelag_model::network::Network;
 use edgelag_model::replication::{
@@ -16,6 +16,7 @@ use edgelag_model::workload::{Keys, TraceKeys};
 use crate::check::caches::check_caches;
 use crate::check::clients::ResolvedClients;
 use crate::check::namespaces::check_namespace;
+use crate::check::warnings::key_in;
 use crate::presets::Provenance;
 use crate::resolve::change_streams::resolve_change_stream;
 use crate::resolve::faults::UnresolvedFaults;
@@ -146,7 +147,6 @@ impl<'a> NamespaceContext<'a> {
         let local = local.map(|local| resolve_tier(local, edge.as_ref().or(upper_rules)));
         let list_ttl = edge.as_ref().map_or(Duration::ZERO, default_list_ttl);
 
-        let may_fail = self.may_fail(&placement, &policy, upper.as_ref());
         let visibility_context = VisibilityContext {
             client_groups: self.namespace_client_groups().collect(),
             has_caches: spec.cache.tiers().next().is_some(),
@@ -159,6 +159,8 @@ impl<'a> NamespaceContext<'a> {
                 placement.at.iter().map(|&at| &self.locations[at]).collect();
             resolve_price(price, &replicas, errors)
         });
+        let may_fail = self.may_fail(&placement, &policy, upper.as_ref())
+            || price.as_ref().is_some_and(|it| it.daily_limits.is_some());
         let change_stream = resolve_change_stream(self.file, self.index, errors);
         let timeout = self.timeout(&placement, &policy);
 
@@ -195,15 +197,22 @@ impl<'a> NamespaceContext<'a> {
                 .chain(timeout)
                 .min(),
             restart_after: spec.restart_after,
-            has_assumed_capacity: spec.concurrency.as_ref().is_some_and(|concurrency| {
-                Provenance::in_document(self.document, &concurrency.span())
-                    == Some(Provenance::Assumed)
-            }),
+            assumed: AssumedValues {
+                capacity: self.is_assumed("concurrency"),
+                write_through: self.is_assumed("cache.edge.write_through"),
+            },
             limits: spec.limits.clone(),
             price,
             has_faults: self.has_faults(),
             may_fail,
         })
+    }
+
+    /// Returns true if the namespace's value for `key` comes from a preset that only assumes it.
+    fn is_assumed(&self, key: &str) -> bool {
+        let node = self.document.get(&key_in("namespace", self.name(), key));
+        node.and_then(|node| Provenance::in_document(self.document, &node.span))
+            == Some(Provenance::Assumed)
     }
 
     fn name(&self) -> &'a str {

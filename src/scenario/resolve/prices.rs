@@ -41,6 +41,7 @@ pub(super) fn resolve_price(
 
     if let Some(list) = list {
         price.replica_factors = replica_factors(list, replicas);
+        price.daily_limits = list.daily_limits.as_ref();
     }
     Some(price)
 }

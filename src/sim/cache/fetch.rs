@@ -9,6 +9,7 @@ use std::collections::VecDeque;
 use edgelag_base::{Failure, LocationIx};
 use edgelag_model::cache::{CacheInput, LookupMode, ReadResponse, Tier};
 use edgelag_model::network::Leg;
+use edgelag_model::workload::OpKind;
 
 use super::{CacheHandler, Fetch, FetchCause, Lookup};
 use crate::context::effect::{Effect, ReplicaRead};
@@ -54,6 +55,12 @@ impl CacheHandler<'_, '_> {
     /// available.
     pub(super) fn send_fetch(&mut self, id: FetchId) {
         let cache = self.shared.fetches[id].cache;
+        if cache.tier == Tier::Local && !self.try_enter_service(id) {
+            let failure = ReadResponse::failed(Failure::Throttled, self.context.now());
+            self.complete_fetch(id, failure);
+            return;
+        }
+
         match self.tiers.spec.upstream_tier(cache.tier) {
             None => self.send_to_replicas(id),
             Some(Tier::Upper) => match self
@@ -64,6 +71,16 @@ impl CacheHandler<'_, '_> {
                 None => self.send_to_replicas(id),
             },
             Some(tier) => self.arrive_at_tier(id, tier),
+        }
+    }
+
+    /// Counts a local cache's fetch against the daily limits. Returns false if they block it.
+    fn try_enter_service(&mut self, id: FetchId) -> bool {
+        let Fetch { cache, lookup, .. } = &self.shared.fetches[id];
+        if lookup.is_probe {
+            !self.context.is_blocked(cache.namespace, OpKind::Read)
+        } else {
+            self.context.try_charge_daily(cache.namespace, OpKind::Read)
         }
     }
 

@@ -1,7 +1,9 @@
 //! Starts client operations and delivers them to the serving location.
 
-use edgelag_base::{ClientGroupIx, Duration, LocationIx, RngStream, Time};
+use edgelag_base::{ClientGroupIx, Duration, Failure, LocationIx, RngStream, Time};
+use edgelag_model::cache::ReadResponse;
 use edgelag_model::network::Leg;
+use edgelag_model::workload::OpKind;
 
 use super::ClientHandler;
 use crate::client::Clients;
@@ -10,6 +12,7 @@ use crate::context::effect::{Effect, ReplicaRead};
 use crate::event::priority;
 use crate::event::{ClientEvent, OpId, RequestId};
 use crate::faults::Dropped;
+use crate::oracle::ResponseSource;
 use crate::request::{Client, Operation, Phase, RowTtls, first_phase};
 use crate::trace::{StepKind, TraceId};
 use crate::trial::arrival::{Arrival, NextArrival};
@@ -231,7 +234,21 @@ impl ClientHandler<'_, '_> {
         } else {
             Effect::ReadReplicas(operations.replica_read(op))
         };
-        self.effects.emit(effect);
+
+        // A local cache is part of the application, so only its fetches count against a daily limit.
+        let is_local = matches!(effect, Effect::ReadCache(_))
+            && self.groups[operation.namespace].spec.local.is_some();
+        let kind = match (operation.phase, operation.client.kind) {
+            (Phase::Reading, _) => OpKind::Read,
+            (Phase::Writing, OpKind::Delete) => OpKind::Delete,
+            (Phase::Writing, _) => OpKind::Write,
+        };
+        if is_local || self.context.try_charge_daily(operation.namespace, kind) {
+            self.effects.emit(effect);
+        } else {
+            let failure = ReadResponse::failed(Failure::Throttled, self.context.now());
+            self.respond(op, failure, ResponseSource::Fetched);
+        }
     }
 }
 

@@ -2,14 +2,17 @@
 //! tracer, and event count.
 
 pub(crate) mod budget;
+mod daily_limits;
 pub(crate) mod effect;
 pub(crate) mod network;
 
 use std::ops::Range;
 
 use edgelag_base::{Duration, KeyId, NamespaceIx, RngStream, Time, Version};
+use edgelag_model::price::DailyLimits;
 
 use crate::context::budget::Budget;
+use crate::context::daily_limits::DailyUsage;
 use crate::counters::{Transient, Transients};
 use crate::event::{Event, GroupId};
 use crate::event_queue::{EventQueue, EventRank, Priority};
@@ -35,6 +38,8 @@ pub(crate) struct Context<'a> {
     pub(crate) events: u64,
     pub(crate) budget: Budget,
     pub(crate) transients: Transients,
+    /// The account's requests, indexed like [`DailyLimits::KINDS`].
+    pub(crate) daily_usage: [DailyUsage; DailyLimits::KINDS.len()],
     /// When the event loop last handled an event at `READ_RESPONSE` priority or later. Remaining
     /// arrivals with this timestamp get read priority, so that a replayed write can't overtake the
     /// read before it in the trace.
@@ -53,6 +58,7 @@ impl<'a> Context<'a> {
             events: 0,
             budget: Budget::default(),
             transients: Transients::default(),
+            daily_usage: Default::default(),
             reads_started_at: Time::MIN,
         }
     }

@@ -96,6 +96,8 @@ pub struct TrialResult {
     pub unknown_queue: Option<UnmodeledQueue>,
     /// What was still changing where a fast-forwarded trial skipped ahead.
     pub transients: Transients,
+    /// The measured nanoseconds during which a daily limit blocked reads, writes, and deletes.
+    pub blocked_nanos: [u64; 3],
 }
 
 impl TrialResult {
@@ -153,6 +155,8 @@ impl TrialResult {
             faults: _,
             stopped_by: _,
             unknown_queue: _,
+            // Daily limits need all requests in one partition.
+            blocked_nanos: _,
         } = partition;
 
         self.fingerprint = self.fingerprint.wrapping_add(*fingerprint);

@@ -29,6 +29,8 @@ impl TrialResult {
             egress,
             exposure,
             faults,
+            // Only incidents are fast-forwarded, and daily limits rule them out.
+            blocked_nanos: _,
             // These describe the simulation itself.
             fingerprint: _,
             events: _,

@@ -170,6 +170,9 @@ pub(crate) struct ReplicaStatus {
     /// Whether the replica has asked for the writes that a fault made it miss, and is waiting for
     /// them. After a link failure, it does so without leaving service.
     awaits_missed: bool,
+    /// Whether the primary has committed a write without waiting for this backup, which has not caught
+    /// up since.
+    pub(crate) is_out_of_sync: bool,
     /// The end of the most recent fault that made the replica miss writes.
     reconnected_at: Time,
     /// The number of outstanding catch-up requests. A request is outstanding until it fails or
@@ -248,6 +251,7 @@ impl ReplicaStatus {
             responses: Vec::new(),
             unstored: 0,
         },
+        is_out_of_sync: false,
         missed_until: Time::MIN,
         next_batch: Time::NEVER,
         cut_off_since: None,
@@ -347,6 +351,7 @@ impl ReplicaStatus {
 
     pub(crate) fn end_catch_up(&mut self) {
         self.is_catching_up = false;
+        self.is_out_of_sync = false;
     }
 
     /// Returns the end time of the last fault that made the replica miss writes, or [`Time::MIN`]

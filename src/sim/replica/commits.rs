@@ -31,6 +31,7 @@ impl ReplicaHandler<'_, '_> {
         let is_measured = self.context.trial.case.measures_commit(tag.namespace, now);
         let weight = self.context.trial.weight(tag.namespace, tag.key, now);
         let conflict = self.group.record_commit(running, now, is_measured, weight);
+        self.group.mark_dropped_backups(&running.replica_op, now);
         if is_measured {
             self.group.count_commit(self.meter, running, now, weight);
         }

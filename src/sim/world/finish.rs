@@ -68,6 +68,10 @@ impl World<'_> {
 
         let mut result = TrialResult {
             transients,
+            blocked_nanos: self
+                .context
+                .daily_usage
+                .map(|usage| usage.blocked_time.as_nanos()),
             unknown_queue: self.stations.unmodeled_queue(trial, &namespaces),
             fingerprint: self.context.fingerprint,
             events: self.context.events,

@@ -111,7 +111,7 @@ fn why_explains_flow_unless_flag_selects_reads() {
     assert_contains_all(
         &error,
         &[
-            "unknown client with steps `visitor`",
+            "unknown client with steps or updates `visitor`",
             "did you mean `visitors`?",
         ],
     );

@@ -353,6 +353,7 @@ fn failover(context: &Context) -> SettingsStrategy {
     all([
         promote_after,
         maybe(30, set("fence_after", context.ticks(&[0, 10, 40]))),
+        maybe(20, set("drop_backup_after", context.ticks(&[0, 10, 40]))),
         maybe(30, set("wipes_backups", true)),
         maybe(10, set("promote_locally", true)),
     ])
@@ -471,6 +472,8 @@ pub fn consensus_with(context: &Context, reads: &[Reads]) -> SettingsStrategy {
         context.rarity(20, set("lease", context.medium())),
         context.rarity(50, set("failback", context.medium())),
         maybe(50, set("balance_leaders", true)),
+        maybe(15, set("voting_locations", one_of([2, 3]))),
+        maybe(15, set("closed_timestamp_lag", context.ticks(&[5, 40]))),
     ]);
     set("replication.consensus", settings)
 }

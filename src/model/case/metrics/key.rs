@@ -306,9 +306,13 @@ impl fmt::Display for MetricKey {
             OpLabel::READ | OpLabel::UPDATE | OpLabel::DELETE => write!(f, "{op}.{name}"),
             OpLabel::AllWrites => write!(f, "write.{name}"),
             OpLabel::Tier(_) => write!(f, "{name}{{tier={op}}}"),
-            // The `write.` prefix also selects updates, so it can stand for plain writes only if
-            // the metric has no update rows.
-            OpLabel::WRITE if !ops.contains(&OpLabel::UPDATE) => write!(f, "write.{name}"),
+            // The `write.` prefix also selects updates and deletes, so it can stand for plain writes
+            // only if the metric has no rows for those.
+            OpLabel::WRITE
+                if !ops.contains(&OpLabel::UPDATE) && !ops.contains(&OpLabel::DELETE) =>
+            {
+                write!(f, "write.{name}")
+            }
             _ => write!(f, "{name}{{op={op}}}"),
         }?;
 

@@ -62,6 +62,7 @@ const WRITE: &[OpLabel] = &[OpLabel::WRITE];
 const UPDATE: &[OpLabel] = &[OpLabel::UPDATE];
 const READ_OR_UPDATE: &[OpLabel] = &[OpLabel::READ, OpLabel::UPDATE];
 const READ_OR_WRITE: &[OpLabel] = &[OpLabel::READ, OpLabel::WRITE];
+const SINGLE_REQUESTS: &[OpLabel] = &[OpLabel::READ, OpLabel::WRITE, OpLabel::DELETE];
 const READ_OR_TIER: &[OpLabel] = &[
     OpLabel::READ,
     OpLabel::Tier(Tier::Local),
@@ -692,6 +693,18 @@ metrics! {
         .combine(Aggregation::Sum)
         .lower_is_better()
         .severity(Severity::Errors),
+
+    BlockedTime = global_only("blocked_time", Seconds, MEAN, SINGLE_REQUESTS)
+        .labeled("time over the daily limit")
+        .means(
+            "Time per day from the first request that a daily limit rejects until the limit resets at \
+             00:00 UTC"
+        )
+        .requires(Nothing)
+        .tested_by(AnyTraffic)
+        .coverage(TimeCoverage::Case)
+        .lower_is_better()
+        .severity(Severity::Downtime),
 
     Utilization = resource_metric("utilization", Fraction, RATE)
         .labeled("utilization")

@@ -115,6 +115,7 @@ fn run_writes(
         stopped_by: None,
         unknown_queue: None,
         transients: world.context.transients,
+        blocked_nanos: Default::default(),
     };
     let log = TrialLog {
         namespaces: logs,

@@ -3,7 +3,8 @@
 
 use std::cmp::Reverse;
 
-use edgelag_base::{LocationIx, ReplicaIx};
+use edgelag_base::{LocationIx, ReplicaIx, Time};
+use edgelag_model::replication::ReplicaOp;
 
 use crate::context::Context;
 use crate::group::ReplicaGroup;
@@ -48,7 +49,17 @@ impl ReplicaGroup<'_> {
         is_isolated && (location_count > 2 || faults.is_cut_at(location))
     }
 
-    /// Picks the nearest live, electable backup that follows `primary`.
+    /// Marks the backups that `write`, which commits at `now`, didn't wait for.
+    pub(crate) fn mark_dropped_backups(&mut self, write: &ReplicaOp, now: Time) {
+        if let Some(delay) = self.spec.policy.drop_backup_after() {
+            let primary = write.serving_replica();
+            for backup in self.placement.dropped_backups(primary, delay, now) {
+                self.membership[backup].is_out_of_sync = true;
+            }
+        }
+    }
+
+    /// Picks the nearest live, electable backup that follows `primary` and is in sync.
     ///
     /// If the primary is up but isolated, the backup must be across the partition and not isolated
     /// itself. If the primary is down, an isolated backup is a last resort. A backup also ranks
@@ -66,6 +77,7 @@ impl ReplicaGroup<'_> {
             .iter()
             .copied()
             .filter(|&backup| electable.contains(backup) && self.membership[backup].is_up())
+            .filter(|&backup| !self.membership[backup].is_out_of_sync)
             .filter(|&backup| self.terms.knows_leader(self.placement.at[backup]))
             .filter(|&backup| {
                 !is_primary_up || (!is_cut_off(backup) && !self.reaches(context, backup, primary))

@@ -123,6 +123,7 @@ fn assert_explanations_hold(text: &str, settings: &[&str], expected_stale_cases:
             scenario: "case",
             trial_context,
             examples: &reads,
+            load_problem: None,
             fixes: None,
         };
         assert_matches_history(&why, &history);

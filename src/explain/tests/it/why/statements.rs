@@ -291,6 +291,7 @@ fn assert_narratives_hold(sample: &GeneratedScenario, coverage: &mut Coverage) {
             scenario: "case",
             trial_context,
             examples: &[Example::StaleRead(Box::new(explained))],
+            load_problem: None,
             fixes: None,
         };
         assert_narrative_holds(&why, coverage);

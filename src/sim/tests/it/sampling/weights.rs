@@ -209,12 +209,22 @@ const ISOLATED_WRITES: &str = r#"
     mix = { read = 0.5, write = 0.5 }
 "#;
 
+/// A scenario for daily limits, which are incompatible with those faults too.
+const DAILY_LIMITS: &str = r#"
+    trials = 1
+    namespace.kv = { system = "workers-kv", keys = 10, price.list = "workers-kv-free" }
+    client.users = { at = "IAD", writes = "2000/d" }
+"#;
+
 /// Catches a metric that is declared but never counted or reported. Such a metric would pass
 /// `weight_scales_all_metrics` trivially, because a count of zero is right with any weight.
 #[test]
 fn every_metric_has_nonzero_row() {
     let mut missing: BTreeSet<MetricName> = MetricName::ALL.iter().copied().collect();
-    for row in [ALL_METRICS, ISOLATED_WRITES].into_iter().flat_map(rows) {
+    for row in [ALL_METRICS, ISOLATED_WRITES, DAILY_LIMITS]
+        .into_iter()
+        .flat_map(rows)
+    {
         if row.estimate.value > 0.0 {
             missing.remove(&row.metric());
         }
