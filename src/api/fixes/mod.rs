@@ -426,7 +426,8 @@ impl FixRunner<'_> {
             &trials,
             self.tester.threads,
             self.tester.on_progress,
-        );
+        )
+        .compressed();
         let pipeline =
             Pipeline::new_unchecked(&scenario, Execution::Partitioned, self.tester.threads)?;
 

@@ -3,7 +3,9 @@
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use edgelag_experiment::{CaseId, ExperimentPlan, RunError, TrialId, for_each_trial};
+use edgelag_experiment::{
+    CaseId, ExperimentPlan, RunError, TrialId, decode, encode, for_each_trial,
+};
 use edgelag_scenario::Scenario;
 use edgelag_sim::counters::TrialResult;
 use edgelag_sim::{Execution, OnProgress};
@@ -39,7 +41,22 @@ pub trait TrialStore: Sync {
 }
 
 /// Trial results keyed by case ID and trial number. Shared across the steps of a search.
-pub(crate) type MemoryTrials = Mutex<BTreeMap<(CaseId, u32), TrialResult>>;
+pub(crate) type MemoryTrials = Mutex<BTreeMap<(CaseId, u32), StoredTrial>>;
+
+#[derive(Clone)]
+pub(crate) enum StoredTrial {
+    Plain(Box<TrialResult>),
+    Compressed(Vec<u8>),
+}
+
+impl StoredTrial {
+    fn into_result(self) -> TrialResult {
+        match self {
+            StoredTrial::Plain(result) => *result,
+            StoredTrial::Compressed(bytes) => decode(&bytes).expect("we encoded it").result,
+        }
+    }
+}
 
 /// A store that runs trials in-process and keeps the results in memory.
 pub(crate) struct MemoryStore<'a> {
@@ -48,6 +65,7 @@ pub(crate) struct MemoryStore<'a> {
     threads: usize,
     on_progress: &'a OnProgress<'a>,
     trials: &'a MemoryTrials,
+    compresses: bool,
 }
 
 const ONLY_FINISHED: &str = "only finished trials are read";
@@ -72,10 +90,19 @@ impl<'a> MemoryStore<'a> {
             threads,
             on_progress,
             trials,
+            compresses: false,
         }
     }
 
-    fn trials(&self) -> MutexGuard<'_, BTreeMap<(CaseId, u32), TrialResult>> {
+    /// Trades some time for memory, since a trial with many locations can take 10 MB.
+    pub(crate) fn compressed(self) -> MemoryStore<'a> {
+        MemoryStore {
+            compresses: true,
+            ..self
+        }
+    }
+
+    fn trials(&self) -> MutexGuard<'_, BTreeMap<(CaseId, u32), StoredTrial>> {
         self.trials.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -92,7 +119,13 @@ impl TrialStore for MemoryStore<'_> {
         missing.retain(|&trial| !self.has(trial));
 
         let save = |trial, result| {
-            self.trials().insert(self.key(trial), result);
+            let (case, number) = self.key(trial);
+            let stored = if self.compresses {
+                StoredTrial::Compressed(encode(case, number, &result))
+            } else {
+                StoredTrial::Plain(Box::new(result))
+            };
+            self.trials().insert((case, number), stored);
         };
         for_each_trial(&self.plan, &missing, self.threads, self.on_progress, &save)
     }
@@ -102,14 +135,12 @@ impl TrialStore for MemoryStore<'_> {
     }
 
     fn read(&self, trial: TrialId) -> Result<TrialResult, RunError> {
-        Ok(self
-            .trials()
-            .get(&self.key(trial))
-            .expect(ONLY_FINISHED)
-            .clone())
+        let stored = self.trials().get(&self.key(trial)).cloned();
+        Ok(stored.expect(ONLY_FINISHED).into_result())
     }
 
     fn take(&self, trial: TrialId) -> Result<TrialResult, RunError> {
-        Ok(self.trials().remove(&self.key(trial)).expect(ONLY_FINISHED))
+        let stored = self.trials().remove(&self.key(trial));
+        Ok(stored.expect(ONLY_FINISHED).into_result())
     }
 }

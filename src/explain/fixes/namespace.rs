@@ -727,7 +727,9 @@ impl ChangeList<'_> {
                 settings.collect(),
             )
         };
-        let max_increase = current.mul_f64(1_000.0).min(Duration::DAY);
+        // Trials last several TTLs, so trying many hours would take most of the budget.
+        let affordable = Duration::from_secs(3_600).max(current.mul_f64(4.0));
+        let max_increase = current.mul_f64(1_000.0).min(affordable);
         let change = FixChange::longer(current, current.mul_f64(4.0), max_increase, apply);
         self.push(owner, change);
     }
