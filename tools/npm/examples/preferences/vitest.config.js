@@ -1,9 +1,11 @@
 // Runs the tests in workerd. Without this file, preferences.test.js runs in Node.js.
+import { existsSync } from "node:fs";
 import { cloudflareTest } from "@cloudflare/vitest-plugin";
 import { defineConfig } from "vitest/config";
 
-// This example links the package from the checkout, so it also uses the checkout's build.
-process.env.EDGELAG_BINARY ??= `${import.meta.dirname}/../../../../target/release/edgelag`;
+// In a checkout, the linked package has no program of its own, so use the checkout's build.
+const build = `${import.meta.dirname}/../../../../target/release/edgelag`;
+if (existsSync(build)) process.env.EDGELAG_BINARY ??= build;
 
 export default defineConfig({
   plugins: [cloudflareTest({ wrangler: { configPath: "./wrangler.toml", environment: "stale" } })],
