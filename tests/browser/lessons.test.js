@@ -11,20 +11,20 @@ import { NIGHTLY } from "./support/tier.js";
 
 /** Expected event descriptions by lesson number, based on each lesson's `moments`. */
 const EVENTS = new Map([
-  [4, "Berlin reads version 17, but 18 ms earlier it read version 18"],
-  [7, "Marseille reads version 7, although a newer one committed 114 s before the read"],
-  [9, "had read version 3, so it overwrites version 4"],
-  [11, "the message with version 1 from Frankfurt am Main to Singapore was lost"],
-  [13, "the write was lost when a backup became the primary"],
+  [3, "Marseille reads version 7, although a newer one committed 114 s before the read"],
+  [7, "Berlin reads version 17, but 18 ms earlier it read version 18"],
+  [8, "had read version 3, so it overwrites version 4"],
+  [10, "the message with version 1 from Frankfurt am Main to Singapore was lost"],
+  [12, "the write was lost when a backup became the primary"],
 ]);
 
 /** Root causes that the key events must mention, by lesson number. Based on each `finding`. */
 const CAUSES = new Map([
-  [4, ["replica “copy-3” receives version 18"]],
-  [5, ["Oslo stores version 17"]],
-  [7, ["upper cache in Madrid stores version 7"]],
-  [9, ["reads version 3, and makes version 4", "reads version 3, and makes version 5"]],
-  [13, ["Washington down", "30.000 s Atlanta takes over"]],
+  [1, ["Oslo stores version 17"]],
+  [3, ["upper cache in Madrid stores version 7"]],
+  [7, ["replica “copy-3” receives version 18"]],
+  [8, ["reads version 3, and makes version 4", "reads version 3, and makes version 5"]],
+  [12, ["Washington down", "30.000 s Atlanta takes over"]],
 ]);
 
 const UNMET_THRESHOLD = "#task-thresholds li:not([data-status=pass])";
@@ -118,7 +118,7 @@ class Student extends Tab {
     assert.deepEqual(await this.page.evaluate(contradictoryStores), []);
 
     // The lost order never leaves the primary, so the map must not draw it in flight.
-    if (number === 13) assert.equal(await this.sees("#lesson .flight.write"), false);
+    if (number === 12) assert.equal(await this.sees("#lesson .flight.write"), false);
 
     assertIncludes(story, EVENTS.get(number) ?? "");
     if (EVENTS.get(number)?.endsWith("was lost")) {
@@ -132,8 +132,8 @@ class Student extends Tab {
     assert.equal(await this.sees(UNMET_THRESHOLD), true);
     assert.equal(await this.sees("[data-part=summary]"), false);
 
-    // Lessons 1 and 11 use different metrics for the task and the question.
-    if (![1, 11].includes(lessonNumber(lesson))) {
+    // Lessons 5 and 10 use different metrics for the task and the question.
+    if (![5, 10].includes(lessonNumber(lesson))) {
       assert.equal(await this.text("#task-thresholds .value"), valueText(result));
     }
 
@@ -144,7 +144,7 @@ class Student extends Tab {
     assert.equal(await this.sees("[data-part=summary]"), true);
     if (lesson.moments) {
       // These lessons' solutions eliminate stale reads. The others only reduce the rate.
-      const isPrevented = [1, 2, 13].includes(lessonNumber(lesson));
+      const isPrevented = [5, 6, 12].includes(lessonNumber(lesson));
       assert.match(await this.text("#fixed .sub"), isPrevented ? /: 0 of [1-9]/ : /reads stale/);
       assert.match(
         await this.text("#fixed .caption"),
@@ -194,7 +194,7 @@ for (const screen of [DESKTOP, PHONE]) {
 test("flags wrong predictions and solutions", async (t) => {
   const student = await Student.blank(t, DESKTOP);
   const server = await new TempDir().serve(t);
-  await student.load(`${server}#07-do-tiers-add`);
+  await student.load(`${server}#03-do-tiers-add`);
 
   await student.typePrediction(60);
   await student.page.keyboard.press("Enter");
@@ -240,7 +240,7 @@ test("presentation mode shows one part at a time", async (t) => {
     assert.deepEqual(parts, expected);
   }
 
-  await presenter.load(`${server}#05-what-a-ttl-costs&present`);
+  await presenter.load(`${server}#01-what-a-ttl-costs&present`);
   await presenter.first(".presenting .present").waitFor();
   await assertVisibleParts("story");
   await page.keyboard.press("PageDown");
@@ -265,10 +265,10 @@ test("presentation mode shows one part at a time", async (t) => {
   await page.keyboard.press("ArrowRight");
   await assertVisibleParts("summary");
   await page.keyboard.press("PageUp");
-  await page.waitForURL(/#05-what-a-ttl-costs&present=6$/);
+  await page.waitForURL(/#01-what-a-ttl-costs&present=6$/);
 
   await page.keyboard.press("Escape");
   await assertVisibleParts("top", "story", "question", "result", "finding", "world", "task");
-  await page.waitForURL(/#05-what-a-ttl-costs$/);
+  await page.waitForURL(/#01-what-a-ttl-costs$/);
   presenter.assertEmptyConsole();
 });

@@ -151,7 +151,7 @@ test("the replay shows the failed flow from the headline", async (t) => {
 });
 
 test("the replay blames a lost purge", async (t) => {
-  const scenario = repositoryFile("src/teach/lessons/08-my-own-write/scenario.toml");
+  const scenario = repositoryFile("src/teach/lessons/02-my-own-write/scenario.toml");
   const purge = 'cache.edge.purge = { by = "key", loss = "10%" }';
   const tab = await openReplayTab(t, scenario.replace("cache.edge", `${purge}\ncache.edge`));
   assertIncludes(await tab.text(".world .caption"), "the purge from Berlin to Singapore was lost");

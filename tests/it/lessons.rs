@@ -70,9 +70,9 @@ impl History {
 /// While a ticket sale is still in flight, a user sees the seat as sold, reloads, and sees it as
 /// available.
 #[test]
-fn lesson_4_shows_non_monotonic_read() {
-    assert_eq!(moment_times(lesson(4)), ["8.619 s", "8.636 s", "8.646 s"]);
-    let history = History::new(lesson(4));
+fn lesson_7_shows_non_monotonic_read() {
+    assert_eq!(moment_times(lesson(7)), ["8.619 s", "8.636 s", "8.646 s"]);
+    let history = History::new(lesson(7));
     let sale = history.find("write", "seats/1", 8_589.0);
     let first = history.find("read", "seats/1", 8_619.0);
     let second = history.find("read", "seats/1", 8_636.0);
@@ -84,12 +84,12 @@ fn lesson_4_shows_non_monotonic_read() {
     assert_eq!(second.version, Some(sold_version - 1));
 }
 
-/// Checks lesson 9's lost update: two users read the same like count, and the second user then
+/// Checks lesson 8's lost update: two users read the same like count, and the second user then
 /// overwrites a write that committed in the meantime.
 #[test]
-fn lesson_9_shows_lost_update() {
-    assert_eq!(moment_times(lesson(9)), ["1.652 s", "1.795 s", "2.095 s"]);
-    let history = History::new(lesson(9));
+fn lesson_8_shows_lost_update() {
+    assert_eq!(moment_times(lesson(8)), ["1.652 s", "1.795 s", "2.095 s"]);
+    let history = History::new(lesson(8));
     let first = history.find("read", "likes/0", 1_652.0);
     let second = history.find("read", "likes/0", 1_795.0);
     let like = history.find("write", "likes/0", 2_095.0);
@@ -100,7 +100,7 @@ fn lesson_9_shows_lost_update() {
     assert_eq!(like.version, Some(read_version + 2));
 }
 
-const STALE_READ_LESSONS: [usize; 7] = [1, 2, 5, 7, 8, 11, 13];
+const STALE_READ_LESSONS: [usize; 7] = [1, 2, 3, 5, 6, 10, 12];
 
 #[test]
 #[ignore = "slow"]
@@ -114,7 +114,7 @@ fn moments_match_why_narrative() {
         let trial = RecordedTrial::find(&scenario, &query).unwrap();
         let steps = Narrative::new(trial.case, &trial.examples()[0]).steps;
 
-        // Skip lesson 11's `150 s` timestamp. It's the partition's scheduled end, so it comes from
+        // Skip lesson 10's `150 s` timestamp. It's the partition's scheduled end, so it comes from
         // the scenario, not the trial.
         for moment in moment_times(lesson)
             .into_iter()
@@ -160,7 +160,7 @@ fn map_explains_featured_stale_reads() {
         assert_eq!(diagram(lesson).is_some(), has_stale_read, "{}", lesson.name);
     }
 
-    let tiers = diagram(lesson(7)).unwrap();
+    let tiers = diagram(lesson(3)).unwrap();
     assert!(tiers.contains("Marseille at 815.735 s"));
 }
 

@@ -8,10 +8,10 @@ import { fetchLessons } from "../support/edgelag.js";
 import { Game } from "./game.js";
 
 const CACHE_LESSONS = [
-  "05-what-a-ttl-costs",
-  "06-deleted-file",
-  "07-do-tiers-add",
-  "08-my-own-write",
+  "01-what-a-ttl-costs",
+  "02-my-own-write",
+  "03-do-tiers-add",
+  "04-deleted-file",
 ];
 
 test("the ending credits edgelag and links to the cache lessons", async (t) => {
@@ -23,7 +23,7 @@ test("the ending credits edgelag and links to the cache lessons", async (t) => {
 
   const lessons = await fetchLessons(await game.serve(t, "#end"));
   assert.equal(await game.text("#without-playground"), "");
-  assert.equal(await game.count("#first-lesson[href$='#01-how-eventual']"), 1);
+  assert.equal(await game.count("#first-lesson[href$='#01-what-a-ttl-costs']"), 1);
   const names = await links.evaluateAll((anchors) => anchors.map((link) => link.hash.slice(1)));
   assert.deepEqual(names, CACHE_LESSONS);
 

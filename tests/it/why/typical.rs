@@ -67,12 +67,12 @@ fn why_omits_chart_already_in_report() {
 /// The chosen read must be typical on two measures: the time from cache fill to overwrite, and the
 /// time from overwrite to read.
 ///
-/// Picking the read with the median age doesn't ensure that. In lesson 5 (60 s TTL, 20 s between
+/// Picking the read with the median age doesn't ensure that. In lesson 1 (60 s TTL, 20 s between
 /// writes on average), that read's value was overwritten within a second of being cached, which is
 /// true of under 10% of stale reads.
 #[test]
 fn typical_read_is_not_outlier_in_either_interval() {
-    let text = include_str!("../../../src/teach/lessons/05-what-a-ttl-costs/scenario.toml");
+    let text = include_str!("../../../src/teach/lessons/01-what-a-ttl-costs/scenario.toml");
     let dir = TestDir::empty().file("lesson.toml", text.replace("require =", "# require ="));
     dir.edgelag("run lesson.toml -q -o out").run().exits(0);
 

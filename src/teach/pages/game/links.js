@@ -12,10 +12,10 @@ export const HAS_PLAYGROUND = LINKS.playground !== null;
 
 /** Follow-up lessons suggested at the end of the game. */
 export const CACHE_LESSONS = [
-  "05-what-a-ttl-costs",
-  "06-deleted-file",
-  "07-do-tiers-add",
-  "08-my-own-write",
+  "01-what-a-ttl-costs",
+  "02-my-own-write",
+  "03-do-tiers-add",
+  "04-deleted-file",
 ];
 
 /** Renders a lesson title as a list item, linked if the playground is available. */
@@ -35,7 +35,7 @@ export function showDeeperLessons(names) {
 
 export function addPlaygroundLink() {
   if (!HAS_PLAYGROUND) return;
-  const firstLesson = `${LINKS.playground}#01-how-eventual`;
+  const firstLesson = `${LINKS.playground}#01-what-a-ttl-costs`;
   byId("more").append(
     h("a", { id: "to-lessons", href: firstLesson }, "Lessons"),
     h("a", { href: LINKS.playground }, "Build a system"),

@@ -30,27 +30,27 @@ const SCENES = {
     title: "A thousand readers",
     view: "chart",
     play: playRain,
-    lessons: ["01-how-eventual"],
+    lessons: ["05-how-eventual"],
   },
   why: {
     title: "Rewind",
     view: "map",
     play: playWhy,
-    lessons: ["07-do-tiers-add", "08-my-own-write"],
+    lessons: ["02-my-own-write", "03-do-tiers-add"],
   },
   keep: {
     title: "How long to remember",
     view: "chart",
     play: playKeep,
-    lessons: ["05-what-a-ttl-costs"],
+    lessons: ["01-what-a-ttl-costs"],
   },
   cable: {
     title: "Cut a cable",
     view: "map",
     play: playCable,
-    lessons: ["11-partition", "12-majority"],
+    lessons: ["10-partition", "11-majority"],
   },
-  heal: { title: "Repair the cable", view: "map", play: playHeal, lessons: ["11-partition"] },
+  heal: { title: "Repair the cable", view: "map", play: playHeal, lessons: ["10-partition"] },
   end: { title: "What comes next", view: "ending", play: playEnd },
 };
 

@@ -134,8 +134,12 @@ export class Lessons {
   }
 
   story() {
-    const { title, minutes, story } = this.lesson;
-    const progress = `Lesson ${this.number} of ${this.lessons.length} · about ${minutes} minutes`;
+    const { title, minutes, story, is_optional } = this.lesson;
+    const mainPath = this.lessons.filter((lesson) => !lesson.is_optional);
+    const position = is_optional
+      ? "Optional lesson"
+      : `Lesson ${this.number} of ${mainPath.length}`;
+    const progress = `${position} · about ${minutes} minutes`;
     const heading = [h("p", { class: "fine" }, progress), h("h1", {}, title)];
     return lessonPart("story", heading, paragraphs(story));
   }
@@ -168,8 +172,9 @@ export class Lessons {
     const button = (id, label, onclick) => h("button", { type: "button", id, onclick }, label);
 
     const next = this.lessons[this.number];
+    const onward = next?.is_optional ? "Optional" : "Next";
     const buttons = [
-      next && button("next", `Next: ${next.title}`, () => this.onNext(next.name)),
+      next && button("next", `${onward}: ${next.title}`, () => this.onNext(next.name)),
       button("explore", "Explore this scenario in the playground", () =>
         this.onExplore({ name: `lesson-${name}`, text }),
       ),

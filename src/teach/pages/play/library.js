@@ -97,7 +97,8 @@ export class Chooser {
     let { title } = entry;
     if (this.library.isLesson(entry.name)) {
       const mark = solvedLessons().has(entry.name) ? " ✓" : "";
-      title = `${this.library.lessons.indexOf(entry) + 1}. ${title}${mark}`;
+      const note = entry.is_optional ? " (optional)" : "";
+      title = `${this.library.lessons.indexOf(entry) + 1}. ${title}${note}${mark}`;
     }
 
     const about = entry.about && h("span", { class: "fine" }, entry.about);

@@ -4,7 +4,7 @@ import { byId, dropFocus } from "../common/dom.js";
 
 /** Index of the step that reveals the answer, after the story (0) and the question (1). */
 const RESULT_STEP = 2;
-/** URL hash parameter that enables presentation mode, as in `#05-what-a-ttl-costs&present=3`. */
+/** URL hash parameter that enables presentation mode, as in `#01-what-a-ttl-costs&present=3`. */
 export const PRESENT = "&present";
 
 /** Presentation remotes send Page Up and Page Down. */

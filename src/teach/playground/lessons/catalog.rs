@@ -39,19 +39,19 @@ macro_rules! lessons {
 }
 
 lessons! {
-    "01-how-eventual",
-    "02-one-more-reply",
-    "03-how-sure",
-    "04-strict-quorum",
-    "05-what-a-ttl-costs",
-    "06-deleted-file",
-    "07-do-tiers-add",
-    "08-my-own-write",
-    "09-vanishing-likes",
-    "10-two-primaries",
-    "11-partition",
-    "12-majority",
-    "13-lost-in-a-failover",
+    "01-what-a-ttl-costs",
+    "02-my-own-write",
+    "03-do-tiers-add",
+    "04-deleted-file",
+    "05-how-eventual",
+    "06-one-more-reply",
+    "07-strict-quorum",
+    "08-vanishing-likes",
+    "09-two-primaries",
+    "10-partition",
+    "11-majority",
+    "12-lost-in-a-failover",
+    "13-how-sure",
 }
 
 /// Returns all lessons in course order.

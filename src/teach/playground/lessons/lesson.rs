@@ -13,7 +13,7 @@ use edgelag_model::case::MetricKey;
 #[derive(Clone, PartialEq, Debug, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct Lesson {
-    /// The lesson's directory name, such as `05-what-a-ttl-costs`.
+    /// The lesson's directory name, such as `01-what-a-ttl-costs`.
     #[serde(skip_deserializing)]
     pub name: &'static str,
     /// The scenario TOML without its header comment, which would spoil the result.
@@ -23,6 +23,9 @@ pub struct Lesson {
     pub title: String,
     /// The estimated time to complete the lesson.
     pub minutes: u8,
+    /// Whether the lesson is off the main path. Optional lessons come last.
+    #[serde(default)]
+    pub is_optional: bool,
     /// The backstory that sets up the question.
     pub story: String,
     /// The question that the student answers before seeing the result.

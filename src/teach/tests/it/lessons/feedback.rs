@@ -10,30 +10,30 @@ fn predict(lesson: &Lesson, prediction: f64) -> Value {
     send_request(&json!({ "request": "predict", "lesson": lesson.name, "prediction": prediction }))
 }
 
-/// Checks grading against hand-graded predictions. The correct answers are 63 ms (lesson 1), 76%
-/// (lesson 2), 6.6% (lesson 6), 117 s (lesson 7), 80% (lesson 8), and 63% (lesson 9).
+/// Checks grading against hand-graded predictions. The correct answers are 63 ms (lesson 5), 76%
+/// (lesson 6), 6.6% (lesson 4), 117 s (lesson 3), 80% (lesson 2), and 63% (lesson 8).
 #[test]
 fn grades_predictions_by_closeness() {
     let examples = [
-        (1, 64.0, "Right"),
-        (1, 70.0, "Close"),
-        (1, 30.0, "Too low"),
-        (1, 130.0, "Too high"),
-        (2, 80.0, "Close"),
-        (2, 66.0, "Too low"),
-        (7, 120.0, "Right"),
-        (7, 90.0, "Too low"),
+        (5, 64.0, "Right"),
+        (5, 70.0, "Close"),
+        (5, 30.0, "Too low"),
+        (5, 130.0, "Too high"),
+        (6, 80.0, "Close"),
+        (6, 66.0, "Too low"),
+        (3, 120.0, "Right"),
+        (3, 90.0, "Too low"),
         // A guess of 90% failures looks close to 80%, but it implies half the read-your-writes
         // success rate (10% vs. 20%).
-        (8, 90.0, "Too high"),
-        (8, 100.0, "Too high"),
-        (9, 62.5, "Right"),
-        (9, 70.0, "Close"),
+        (2, 90.0, "Too high"),
+        (2, 100.0, "Too high"),
+        (8, 62.5, "Right"),
+        (8, 70.0, "Close"),
         // The true rate is small, so missing it by a few percentage points is a large relative
         // error.
-        (6, 0.0, "Too low"),
-        (6, 9.0, "Too high"),
-        (6, 7.5, "Close"),
+        (4, 0.0, "Too low"),
+        (4, 9.0, "Too high"),
+        (4, 7.5, "Close"),
     ];
 
     for (number, prediction, grade) in examples {
@@ -96,7 +96,7 @@ fn choice_feedback_names_single_correct_option() {
 
 #[test]
 fn rejects_invalid_predictions() {
-    for (number, prediction) in [(1, -1.0), (5, 101.0), (4, 3.0), (4, 0.5), (4, -1.0)] {
+    for (number, prediction) in [(5, -1.0), (1, 101.0), (7, 3.0), (7, 0.5), (7, -1.0)] {
         let response = predict(lesson(number), prediction);
         assert!(response["failure"].is_string(), "{number}: {response}");
     }

@@ -15,10 +15,10 @@ use super::{lesson, run};
 #[track_caller]
 fn result_row<'a>(results: &'a Results, lesson: &Lesson) -> &'a SummaryRow {
     let result = &lesson.result;
-    // Lesson 12's result covers only the time during the partition.
+    // Lesson 11's result covers only the time during the partition.
     let partition = Scope::for_namespace("bookings").in_phase(Phase::for_all(Stage::During));
     let is_result_row = |row: &&SummaryRow| {
-        let is_in_scope = if lesson.name == "12-majority" {
+        let is_in_scope = if lesson.name == "11-majority" {
             *row.scope() == partition
         } else {
             row.is_overall()
@@ -49,7 +49,7 @@ fn reported_value(number: usize, settings: &[&str], names: [&str; 3]) -> String 
 #[test]
 #[ignore = "slow"]
 fn results_match_report_and_formulas() {
-    let with_formula = [1, 2, 5, 8, 9];
+    let with_formula = [1, 2, 5, 6, 8];
 
     for (number, lesson) in (1..).zip(lessons()) {
         let results = run(lesson, &[]);
@@ -125,33 +125,33 @@ fn quoted_numbers_match_report() {
     const LOST_UPDATES: [&str; 3] = ["update", "lost_updates", "rate"];
 
     let quotes = [
-        (&lesson(1).finding, reported_value(1, &[], FRESH)),
-        (&lesson(2).finding, reported_value(2, &[], MEDIAN)),
-        (&lesson(2).finding, reported_value(2, &["r=1"], MEDIAN)),
-        (&lesson(5).finding, reported_value(5, &[], HITS)),
-        (&lesson(9).teacher, reported_value(9, &[], LOST_UPDATES)),
+        (&lesson(5).finding, reported_value(5, &[], FRESH)),
+        (&lesson(6).finding, reported_value(6, &[], MEDIAN)),
+        (&lesson(6).finding, reported_value(6, &["r=1"], MEDIAN)),
+        (&lesson(1).finding, reported_value(1, &[], HITS)),
+        (&lesson(8).teacher, reported_value(8, &[], LOST_UPDATES)),
     ];
     for (text, value) in quotes {
         let text = text.replace('\n', " ");
         assert!(text.contains(&format!(" {value}")), "{value} in: {text}");
     }
 
-    // With `r=1`, lesson 2 must reproduce the 42% fresh-read rate that it cites from lesson 1.
-    // Lesson 4 must have no stale reads.
-    assert_eq!(reported_value(2, &["r=1"], FRESH), "42%");
-    assert_eq!(reported_value(4, &[], STALE), "0%");
+    // With `r=1`, lesson 6 must reproduce the 42% fresh-read rate that it cites from lesson 5.
+    // Lesson 7 must have no stale reads.
+    assert_eq!(reported_value(6, &["r=1"], FRESH), "42%");
+    assert_eq!(reported_value(7, &[], STALE), "0%");
 
-    // In lesson 5, a 5 s TTL cuts the hit ratio from 96% to 70% and the stale rate from 66% to
+    // In lesson 1, a 5 s TTL cuts the hit ratio from 96% to 70% and the stale rate from 66% to
     // 8.3%.
-    assert_eq!(reported_value(5, &["ttl=5s"], HITS), "70%");
-    assert_eq!(reported_value(5, &["ttl=5s"], STALE), "8.3%");
+    assert_eq!(reported_value(1, &["ttl=5s"], HITS), "70%");
+    assert_eq!(reported_value(1, &["ttl=5s"], STALE), "8.3%");
 }
 
-/// Checks lesson 1's claim that reads can go back in time even when writes wait for every replica.
+/// Checks lesson 5's claim that reads can go back in time even when writes wait for every replica.
 #[test]
 fn write_all_does_not_guarantee_monotonic_reads() {
     let regressed = ["read", "monotonic_reads_violations", "rate"];
-    assert_ne!(reported_value(4, &["r=1", "w=3"], regressed), "0%");
+    assert_ne!(reported_value(7, &["r=1", "w=3"], regressed), "0%");
 }
 
 /// Checks each replica placement's error rate against a hand-derived value: bookings fail wherever
@@ -159,8 +159,8 @@ fn write_all_does_not_guarantee_monotonic_reads() {
 /// s partition.
 #[test]
 #[ignore = "slow"]
-fn lesson_12_only_majority_side_stays_available() {
-    let lesson = lesson(12);
+fn lesson_11_only_majority_side_stays_available() {
+    let lesson = lesson(11);
     let placements = [
         ("unchanged", 0.8),
         ("add Tokyo", 1.0),
@@ -181,8 +181,8 @@ fn lesson_12_only_majority_side_stays_available() {
 /// takes.
 #[test]
 #[ignore = "slow"]
-fn lesson_13_failover_loss_is_proportional_to_lag() {
-    let lesson = lesson(13);
+fn lesson_12_failover_loss_is_proportional_to_lag() {
+    let lesson = lesson(12);
     let lost_orders = |settings| {
         result_row(&run(lesson, settings), lesson)
             .estimate
@@ -201,8 +201,8 @@ fn lesson_13_failover_loss_is_proportional_to_lag() {
 /// R) = (600 s, 60 s), 7.38 for (600 s, 300 s), and 1.38 for (120 s, 60 s).
 #[test]
 #[ignore = "slow"]
-fn lesson_6_blank_pages_match_closed_form() {
-    let lesson = lesson(6);
+fn lesson_4_blank_pages_match_closed_form() {
+    let lesson = lesson(4);
     let cases: [(&[&str], f64); 3] = [
         (&[], 23.9),
         (&["client.visitors.steps.2.keep=5min"], 7.38),
@@ -218,11 +218,11 @@ fn lesson_6_blank_pages_match_closed_form() {
     }
 }
 
-/// Checks that lesson 11's scenario timing matches its text, which says that Singapore still lags
+/// Checks that lesson 10's scenario timing matches its text, which says that Singapore still lags
 /// three and a half minutes after the partition heals.
 #[test]
-fn lesson_11_partition_heals_210_seconds_before_end() {
-    let scenario = lesson(11).scenario;
+fn lesson_10_partition_heals_210_seconds_before_end() {
+    let scenario = lesson(10).scenario;
     assert!(scenario.contains("duration = \"6min\""));
     assert!(scenario.contains("start = \"90s\"\nfor = \"60s\""));
 }

@@ -36,7 +36,7 @@ fn tasks_start_unsolved_and_are_solvable() {
             assert_ne!(start["chart"], solution["chart"], "{}", lesson.name);
         }
 
-        // Thresholds must use the lesson's labels. Except in lessons 1 and 11, the first
+        // Thresholds must use the lesson's labels. Except in lessons 5 and 10, the first
         // threshold's value must equal `lesson.result`.
         let thresholds = start["thresholds"].as_array().unwrap();
         assert_eq!(thresholds.len(), lesson.thresholds.len(), "{}", lesson.name);
@@ -47,7 +47,7 @@ fn tasks_start_unsolved_and_are_solvable() {
                 .any(|label| threshold["label"] == **label);
             assert!(has_lesson_label, "{}: {threshold}", lesson.name);
         }
-        let has_other_threshold = ["01", "11"].contains(&&lesson.name[..2]);
+        let has_other_threshold = ["05", "10"].contains(&&lesson.name[..2]);
         if !has_other_threshold {
             assert_eq!(
                 thresholds[0]["value"],
@@ -123,23 +123,23 @@ fn student_text_has_no_keys_or_code() {
 #[ignore = "slow"]
 fn shortcuts_fail_and_alternative_solutions_pass() {
     let attempts: [(usize, &[&str], bool); 17] = [
-        (1, &["2"], false),
-        (2, &["3", "1"], false),
-        (4, &["repairs it in the background"], false),
-        (6, &["30 s", "1 min"], false),
-        (7, &["5 s", "60 s", "it got the article"], false),
-        (7, &["60 s", "5 s", "it got the article"], false),
-        (7, &["30 s", "30 s", "it got the article"], false),
-        (8, &["60 s", "yes"], false),
-        (8, &["9 s", "no"], false),
-        (9, &["the phone, with compare-and-set"], false),
-        (10, &["immediately", "the last write wins"], false),
-        (10, &["immediately", "count per city, then add"], true),
-        (11, &["2", "yes"], false),
-        (12, &["add Tokyo", "a majority"], false),
-        (12, &["unchanged", "any replica"], false),
-        (13, &["2 s", "20 ms", "at once"], false),
-        (13, &["10 s", "200 ms", "when a standby has it"], false),
+        (2, &["60 s", "yes"], false),
+        (2, &["9 s", "no"], false),
+        (3, &["5 s", "60 s", "it got the article"], false),
+        (3, &["60 s", "5 s", "it got the article"], false),
+        (3, &["30 s", "30 s", "it got the article"], false),
+        (4, &["30 s", "1 min"], false),
+        (5, &["2"], false),
+        (6, &["3", "1"], false),
+        (7, &["repairs it in the background"], false),
+        (8, &["the phone, with compare-and-set"], false),
+        (9, &["immediately", "the last write wins"], false),
+        (9, &["immediately", "count per city, then add"], true),
+        (10, &["2", "yes"], false),
+        (11, &["add Tokyo", "a majority"], false),
+        (11, &["unchanged", "any replica"], false),
+        (12, &["2 s", "20 ms", "at once"], false),
+        (12, &["10 s", "200 ms", "when a standby has it"], false),
     ];
 
     for (number, choices, solves) in attempts {
@@ -182,7 +182,7 @@ fn every_map_has_subject() {
 #[test]
 fn rejects_unknown_choices() {
     for choices in [json!([]), json!(["7 s"])] {
-        let request = json!({ "request": "try", "lesson": lesson(5).name, "choices": choices });
+        let request = json!({ "request": "try", "lesson": lesson(1).name, "choices": choices });
         assert_eq!(
             send_request(&request)["failure"],
             "`TTL` has no such choice"
@@ -192,8 +192,8 @@ fn rejects_unknown_choices() {
 
 #[test]
 #[ignore = "slow"]
-fn lesson_6_chart_shows_missing_script() {
-    let chart = attempt(lesson(6), &["10 min", "1 min"])["chart"].to_string();
+fn lesson_4_chart_shows_missing_script() {
+    let chart = attempt(lesson(4), &["10 min", "1 min"])["chart"].to_string();
     assert!(
         chart.contains("reads scripts") && chart.contains("is gone"),
         "{chart}"
