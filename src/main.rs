@@ -173,10 +173,7 @@ fn with_grouped_commands(cli: clap::Command) -> clap::Command {
         let mut lines = String::new();
         for command in names.iter().filter_map(|name| cli.find_subcommand(name)) {
             let name = command.get_name();
-            let about = command
-                .get_about()
-                .map(ToString::to_string)
-                .unwrap_or_default();
+            let about = command.get_about().map_or_default(ToString::to_string);
             lines.push_str(&format!(
                 "\n  {name_style}{name:width$}{name_style:#}  {about}"
             ));

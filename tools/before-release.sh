@@ -54,8 +54,7 @@ stage_browser() {
   step npm run wasm --prefix tests/browser
 }
 
-# Tests Dask, Ray, MPI, submitit, and Cloudflare's tools. The versions of Cloudflare's tools depend on whether PATH
-# has Node.js 20 or a later release.
+# Tests Dask, Ray, MPI, submitit, and Cloudflare's tools.
 stage_integrations() {
   build_binary
   start_slurm

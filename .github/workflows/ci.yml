@@ -16,7 +16,7 @@ jobs:
         stage: [lint, test, docs, browser, packages, audits, slow]
     runs-on: ubuntu-24.04
     # .ci/install needs Debian's Chromium package. Ubuntu only ships a snap.
-    container: rust:1.95-bookworm
+    container: rust:1.100-bookworm
     timeout-minutes: 45
     env:
       CARGO_TARGET_DIR: target
@@ -24,7 +24,7 @@ jobs:
       - uses: actions/checkout@v5
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/setup-node@v5
-        with: { node-version: "22" }
+        with: { node-version: "26" }
       - uses: taiki-e/install-action@nextest
       - uses: Swatinem/rust-cache@v2
         with: { key: "${{ matrix.stage }}" }
@@ -48,11 +48,11 @@ jobs:
 
   wasm:
     runs-on: ubuntu-24.04
-    container: rust:1.95-bookworm
+    container: rust:1.100-bookworm
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
-        with: { node-version: "22" }
+        with: { node-version: "26" }
       - uses: taiki-e/install-action@nextest
       - run: bash -e .ci/install
       - run: rustup target add wasm32-unknown-unknown

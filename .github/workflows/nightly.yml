@@ -15,7 +15,7 @@ jobs:
   nightly:
     runs-on: ubuntu-24.04
     # .ci/install needs Debian's Chromium package. Ubuntu only ships a snap.
-    container: rust:1.95-bookworm
+    container: rust:1.100-bookworm
     timeout-minutes: 330
     env:
       CARGO_TARGET_DIR: target
@@ -24,7 +24,7 @@ jobs:
       - uses: actions/checkout@v5
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/setup-node@v5
-        with: { node-version: "22" }
+        with: { node-version: "26" }
       - uses: taiki-e/install-action@nextest
       - uses: Swatinem/rust-cache@v2
       - run: rustup component add clippy rustfmt

@@ -45,7 +45,7 @@ jobs:
         with:
           target: ${{ matrix.target }}
           manylinux: "2014"
-          rust-toolchain: "1.95.0"
+          rust-toolchain: "1.100.1"
           args: --profile dist --out dist
       - name: Test the wheel
         run: |
@@ -80,7 +80,7 @@ jobs:
     runs-on: ubuntu-24.04
     steps:
       - uses: actions/checkout@v5
-      - uses: dtolnay/rust-toolchain@1.95.0
+      - uses: dtolnay/rust-toolchain@1.100.1
       - run: cargo package --locked --workspace --exclude 'edgelag-*-support' --exclude edgelag-benches --exclude edgelag-cards
       - uses: actions/upload-artifact@v4
         with: { name: dist-crates, path: target/package/*.crate }
@@ -92,7 +92,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/download-artifact@v5
         with: { name: notices }
-      - uses: dtolnay/rust-toolchain@1.95.0
+      - uses: dtolnay/rust-toolchain@1.100.1
         with: { targets: wasm32-unknown-unknown }
       - run: cargo install mdbook --version 0.5.2 --locked
       - run: tools/site.sh

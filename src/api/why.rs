@@ -83,9 +83,7 @@ pub fn why(text: &str, query: &WhyQuery, options: &Options) -> Result<Diagnosis,
         stories: why.rendered_narratives().collect(),
         text: explanation.to_text() + &why.fixes_to_text(),
         json: why.to_json(),
-        fixes: fixes
-            .map(|comparison| comparison.tested)
-            .unwrap_or_default(),
+        fixes: fixes.map_or_default(|comparison| comparison.tested),
         results,
     })
 }

@@ -12,8 +12,9 @@ use crate::InputError;
 /// Guesses the delimiter from a header line. Recognizes tabs, semicolons, and pipes, and defaults
 /// to a comma.
 pub fn detect_delimiter(header: &[u8]) -> u8 {
-    [b'\t', b';', b'|']
-        .into_iter()
+    b"\t;|"
+        .iter()
+        .copied()
         .find(|byte| header.contains(byte))
         .unwrap_or(b',')
 }

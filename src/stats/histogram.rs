@@ -326,7 +326,7 @@ mod tests {
         for count in [0, 1, 256, 257, 3_000] {
             let values = (0..count).map(|value| value * 7_919 % 1_000 * 90_001);
             let original = build_histogram(Resolution::Fine, values.clone());
-            let bytes = postcard::to_stdvec(&original).unwrap();
+            let bytes = postcard::to_vec(&original).unwrap();
             let mut round_trip: Histogram = postcard::from_bytes(&bytes).unwrap();
             assert!(round_trip.is_valid_for(Resolution::Fine));
             assert!(round_trip.buckets.heap_bytes() <= 16 * count as usize);

@@ -68,7 +68,7 @@ fn key_paths(table: &Table) -> Vec<Vec<String>> {
     let mut paths = Vec::new();
     for (key, value) in table {
         paths.push(vec![key.clone()]);
-        for mut path in value.as_table().map(key_paths).unwrap_or_default() {
+        for mut path in value.as_table().map_or_default(key_paths) {
             path.insert(0, key.clone());
             paths.push(path);
         }

@@ -18,7 +18,7 @@ use crate::edgelag::{CommandOutput, Edgelag, TestDir, wait_until};
 pub(crate) fn baseline_results(text: &str) -> Vec<(String, Vec<u8>)> {
     let dir = TestDir::empty().file("s.toml", text);
     let code = dir.edgelag("run s.toml").run().code();
-    assert!(matches!(code, 0 | 1 | 3), "{code}");
+    std::assert_matches!(code, 0 | 1 | 3);
     dir.results("results/s")
 }
 

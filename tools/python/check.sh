@@ -13,7 +13,7 @@ trap 'rm -rf "$scratch"' EXIT
 
 if [ ! -x "$tools/bin/maturin" ]; then
   python3 -m venv "$tools"
-  "$tools/bin/pip" install -q uv==0.13.15 maturin==1.17.0
+  "$tools/bin/pip" install -q uv==0.14.1 maturin==1.17.3
 fi
 
 # Keep maturin from recompiling by giving it a cargo shim that reports the prebuilt binary as its build artifact.

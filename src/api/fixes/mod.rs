@@ -456,7 +456,5 @@ fn objective_estimate(assessment: &Assessment) -> f64 {
 
 fn first_message(error: &LoadError) -> String {
     let first = error.diagnostics.iter().next();
-    first
-        .map(|diagnostic| diagnostic.message.clone())
-        .unwrap_or_default()
+    first.map_or_default(|diagnostic| diagnostic.message.clone())
 }

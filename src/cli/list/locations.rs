@@ -35,7 +35,7 @@ pub(super) fn list(filter: Option<&str>) -> Result<(), CliError> {
 
     let mut rows = vec![LocationRow::heading()];
     rows.extend(matches.into_iter().map(LocationRow::new));
-    let cities = territory.map(format_cities).unwrap_or_default();
+    let cities = territory.map_or_default(format_cities);
     print(&(format_table(&rows) + &cities + NOTES))
 }
 

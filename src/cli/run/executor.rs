@@ -34,7 +34,7 @@ pub(super) fn send(bytes: &[u8]) -> io::Result<()> {
 /// Sends the journal header, which carries the scenario and the files that workers need.
 pub(super) fn send_plan(header: &JournalHeader) -> Result<(), CliError> {
     let send_error = |error| CliError::io("sending the plan to the executor", &error);
-    let plan = postcard::to_stdvec(header).map_err(|error| send_error(io::Error::other(error)))?;
+    let plan = postcard::to_vec(header).map_err(|error| send_error(io::Error::other(error)))?;
     let line = format!("{REQUEST_PREFIX}plan {}\n", plan.len());
     send(&[line.as_bytes(), &plan].concat()).map_err(send_error)
 }

@@ -83,7 +83,7 @@ pub fn encode(case: CaseId, trial: u32, result: &TrialResult) -> Vec<u8> {
         length: bytes.len() as u64,
         packed: &packed,
     };
-    postcard::to_stdvec(&record).expect("bytes can be written into memory")
+    postcard::to_vec(&record).expect("bytes can be written into memory")
 }
 
 /// Returns true if a loaded trial has the dimensions that `case` requires. A mismatched trial can't

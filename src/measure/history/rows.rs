@@ -102,9 +102,7 @@ impl<'t> RowReader<'t> {
     }
 
     fn new(header: &'t [u8]) -> Result<RowReader<'t>, Problem> {
-        let delimiter = [b'\t', b';', b'|']
-            .into_iter()
-            .find(|byte| header.contains(byte));
+        let delimiter = b"\t;|".iter().copied().find(|byte| header.contains(byte));
         let csv = ReaderBuilder::new()
             .delimiter(delimiter.unwrap_or(b','))
             .has_headers(false)

@@ -91,7 +91,7 @@ impl TierRules {
             refresh_with_edge,
             stale_while_revalidate,
             stale_if_error,
-            purge: purge.as_ref().map(PurgeRules::new).unwrap_or_default(),
+            purge: purge.as_ref().map_or_default(PurgeRules::new),
         }
     }
 

@@ -20,7 +20,7 @@ pub struct Shuffle {
 impl Shuffle {
     /// Creates a random permutation of `0..count`. `count` must be at least 1.
     pub fn new(count: u32, rng_stream: RngStream) -> Shuffle {
-        let bits = u32::BITS - (count - 1).leading_zeros();
+        let bits = (count - 1).bit_width();
         Shuffle {
             count,
             half_bits: bits.div_ceil(2).max(1),

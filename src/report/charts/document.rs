@@ -1,6 +1,6 @@
 //! Renders a chart as either an inline `svg` element or a standalone SVG file.
 
-use maud::{PreEscaped, html};
+use maud::{Html, html};
 use plotters::prelude::*;
 use plotters::style::text_anchor::HPos;
 
@@ -54,7 +54,7 @@ pub(super) fn element(heading: Heading, plot: &impl Draw, width: i32) -> String 
     let view = format!("0 0 {width} {}", plot.height(width));
     let element = html! {
         svg .chart viewBox=(view) role="img" aria-label=(printable(heading.title)) {
-            (PreEscaped(render_svg(plot, width)))
+            (Html::from_already_escaped(render_svg(plot, width)))
         }
     };
     element.into_string()
@@ -71,13 +71,13 @@ pub(super) fn file(heading: Heading, plot: &impl Draw, width: i32) -> String {
             viewBox={ "0 0 " (full_width) " " (height) } role="img"
             aria-label=(printable(heading.title))
         {
-            style { (PreEscaped(file_style_sheet())) }
+            style { (Html::from_already_escaped(file_style_sheet())) }
             rect width=(full_width) height=(height) fill="#FFFFFF" {}
             g transform={ "translate(" (MARGIN) " " (MARGIN) ")" } {
-                (PreEscaped(render_svg(&heading, width)))
+                (Html::from_already_escaped(render_svg(&heading, width)))
             }
             g transform={ "translate(" (MARGIN) " " (below_heading) ")" } {
-                (PreEscaped(render_svg(plot, width)))
+                (Html::from_already_escaped(render_svg(plot, width)))
             }
         }
     };

@@ -69,7 +69,7 @@ fn downsample(supersampled: &[u8], width: usize) -> Vec<u8> {
         let mut sums = vec![0; width / SUPERSAMPLING * CHANNELS];
         for row in band.chunks_exact(width * CHANNELS) {
             for (column, pixel) in
-                (0..width / SUPERSAMPLING * SUPERSAMPLING).zip(row.chunks_exact(CHANNELS))
+                (0..width / SUPERSAMPLING * SUPERSAMPLING).zip(row.as_chunks::<CHANNELS>().0)
             {
                 let offset = column / SUPERSAMPLING * CHANNELS;
                 sums[offset] += usize::from(pixel[0]);

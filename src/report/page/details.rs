@@ -1,6 +1,6 @@
 //! The report's collapsible sections, such as the metric tables, scenario source, and downloads.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde::Deserialize;
 
 use super::gallery::inline_svg;
@@ -22,7 +22,7 @@ pub(super) struct VariantText {
 
 /// Renders the same result tables that the terminal shows. The section starts collapsed if heatmaps
 /// already show the values.
-pub(super) fn results(summary: &RunSummary, visuals: &Visuals) -> Markup {
+pub(super) fn results(summary: &RunSummary, visuals: &Visuals) -> Html {
     let has_heatmaps = visuals
         .charts
         .iter()
@@ -40,7 +40,7 @@ pub(super) fn results(summary: &RunSummary, visuals: &Visuals) -> Markup {
     }
 }
 
-pub(super) fn chart(chart: &Chart) -> Markup {
+pub(super) fn chart(chart: &Chart) -> Html {
     html! {
         details {
             summary { (chart.title) }
@@ -50,7 +50,7 @@ pub(super) fn chart(chart: &Chart) -> Markup {
     }
 }
 
-pub(super) fn all_metrics(tables: &[SummaryTable]) -> Markup {
+pub(super) fn all_metrics(tables: &[SummaryTable]) -> Html {
     html! {
         @if !tables.is_empty() {
             details #all-metrics {
@@ -61,7 +61,7 @@ pub(super) fn all_metrics(tables: &[SummaryTable]) -> Markup {
     }
 }
 
-pub(super) fn by_location(values: Option<&SummaryTable>) -> Markup {
+pub(super) fn by_location(values: Option<&SummaryTable>) -> Html {
     html! {
         @if let Some(values) = values {
             details #by-location {
@@ -73,7 +73,7 @@ pub(super) fn by_location(values: Option<&SummaryTable>) -> Markup {
 }
 
 /// Renders the resolved scenario source, or each variant's source if `resolved` is empty.
-pub(super) fn scenario(resolved: &str, variants: &[VariantText]) -> Markup {
+pub(super) fn scenario(resolved: &str, variants: &[VariantText]) -> Html {
     html! {
         details {
             summary { "The scenario file" }
@@ -91,7 +91,7 @@ pub(super) fn scenario(resolved: &str, variants: &[VariantText]) -> Markup {
     }
 }
 
-pub(super) fn downloads(files: &[String], charts: &[&Chart]) -> Markup {
+pub(super) fn downloads(files: &[String], charts: &[&Chart]) -> Html {
     html! {
         details {
             summary { "Data and charts to download" }

@@ -1,6 +1,6 @@
 //! Chart layout for the HTML report.
 
-use maud::{Markup, PreEscaped, html};
+use maud::{Html, html};
 
 use super::prose::heading;
 use crate::charts::{Chart, Plot, Size};
@@ -14,11 +14,11 @@ pub(super) fn drawn_charts(visuals: &Visuals) -> impl Iterator<Item = &Chart> {
 }
 
 /// Lays out charts in two columns.
-pub(super) fn gallery<'a>(charts: impl Iterator<Item = &'a Chart>) -> Markup {
+pub(super) fn gallery<'a>(charts: impl Iterator<Item = &'a Chart>) -> Html {
     html! { div .gallery { @for chart in charts { (figure(chart, Size::Half)) } } }
 }
 
-pub(super) fn figure(chart: &Chart, size: Size) -> Markup {
+pub(super) fn figure(chart: &Chart, size: Size) -> Html {
     html! {
         figure {
             figcaption { (heading(&chart.title, &chart.subtitle)) }
@@ -31,11 +31,11 @@ pub(super) fn figure(chart: &Chart, size: Size) -> Markup {
 ///
 /// Scaling a chart down to a phone screen would shrink its text, so it is rendered at two widths and
 /// the CSS picks the one that fits.
-pub(super) fn inline_svg(chart: &Chart, size: Size) -> Markup {
+pub(super) fn inline_svg(chart: &Chart, size: Size) -> Html {
     html! {
         div .two-widths .wide[size == Size::Wide] {
-            (PreEscaped(chart.to_element()))
-            (PreEscaped(chart.to_desktop_element(size)))
+            (Html::from_already_escaped(chart.to_element()))
+            (Html::from_already_escaped(chart.to_desktop_element(size)))
         }
     }
 }

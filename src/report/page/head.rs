@@ -1,11 +1,11 @@
 //! The `<head>` element for self-contained HTML pages.
 
 use base64::prelude::{BASE64_STANDARD, Engine};
-use maud::{Markup, PreEscaped, html};
+use maud::{Html, html};
 use sha2::{Digest, Sha256};
 
 /// Renders a `<head>` with the given title, Content Security Policy, and inline CSS.
-pub fn head(title: &str, policy: &str, style: &str) -> Markup {
+pub fn head(title: &str, policy: &str, style: &str) -> Html {
     html! {
         head {
             meta charset="utf-8";
@@ -15,7 +15,7 @@ pub fn head(title: &str, policy: &str, style: &str) -> Markup {
             meta name="referrer" content="no-referrer";
             title { (title) }
             link rel="icon" href="data:,";
-            style { (PreEscaped(style)) }
+            style { (Html::from_already_escaped(style.to_owned())) }
         }
     }
 }

@@ -1,13 +1,13 @@
 //! Shows a fault's impact as a table of stacked bars that split requests into failed, stale, and
 //! good.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::charts::values::LabeledValue;
 use crate::summary::visuals::impact::{Impact, ImpactRow};
 use crate::summary::with_nbsp;
 
-pub(super) fn impact(impact: &Impact) -> Markup {
+pub(super) fn impact(impact: &Impact) -> Html {
     html! {
         table .impact {
             thead {
@@ -23,7 +23,7 @@ pub(super) fn impact(impact: &Impact) -> Markup {
     }
 }
 
-fn row(row: &ImpactRow) -> Markup {
+fn row(row: &ImpactRow) -> Html {
     html! {
         tr {
             th scope="row" { bdi { (row.name) } small { (row.caption) } }
@@ -50,7 +50,7 @@ fn outcome_bar(
     errors: &LabeledValue,
     stale: Option<&LabeledValue>,
     latency: Option<&str>,
-) -> Markup {
+) -> Html {
     let fraction = |value: &LabeledValue| value.number.unwrap_or(0.0).clamp(0.0, 1.0);
     let failed = fraction(errors);
     let failed_or_stale = failed + (1.0 - failed) * stale.map_or(0.0, fraction);

@@ -12,7 +12,7 @@ mod overview;
 mod prose;
 mod tables;
 
-use maud::{DOCTYPE, Markup, html};
+use maud::{DOCTYPE, Html, html};
 use serde::Deserialize;
 use thiserror::Error;
 
@@ -130,7 +130,7 @@ impl PageContent {
         shorten(name, MAX_HEADER_CHARS)
     }
 
-    fn main(&self) -> Markup {
+    fn main(&self) -> Html {
         let question = shorten(&self.question, MAX_HEADER_CHARS);
         let accuracy = self
             .summary
@@ -184,7 +184,7 @@ impl PageContent {
 
     /// Renders the content between the headline and the collapsible sections. It opens with the chart
     /// that answers the scenario's question, and the table.
-    fn evidence(&self) -> Markup {
+    fn evidence(&self) -> Html {
         let visuals = &self.illustrations;
         let parts = html! { @for section in &self.parts { (part(section)) } };
         let lead = html! {
@@ -211,7 +211,7 @@ impl PageContent {
 
 /// Renders a report section. The default layout puts the text beside the chart and the table
 /// underneath.
-fn part(part: &ReportPart) -> Markup {
+fn part(part: &ReportPart) -> Html {
     // A chart with the same title as its section already includes the section's text, so render
     // only the chart.
     if let Some(chart) = &part.chart

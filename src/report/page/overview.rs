@@ -1,6 +1,6 @@
 //! The report's overview: summary, map, setup, metric tiles, and request paths.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::gallery::inline_svg;
 use super::impact::impact;
@@ -16,11 +16,11 @@ use crate::summary::{SetupLine, with_nbsp};
 use crate::text::format::capitalized;
 
 /// Renders the summary lines, worded exactly as in the terminal.
-pub(super) fn summary_lines(lines: &[String]) -> Markup {
+pub(super) fn summary_lines(lines: &[String]) -> Html {
     html! { @for line in lines { p .lead dir="auto" { (with_nbsp(line)) } } }
 }
 
-pub(super) fn map(visuals: &Visuals) -> Markup {
+pub(super) fn map(visuals: &Visuals) -> Html {
     let map = visuals
         .charts
         .iter()
@@ -36,7 +36,7 @@ pub(super) fn map(visuals: &Visuals) -> Markup {
 }
 
 /// Renders the setup section, followed by the scenario's `warnings`.
-pub(super) fn setup<'a>(lines: impl Iterator<Item = &'a SetupLine>, warnings: &[String]) -> Markup {
+pub(super) fn setup<'a>(lines: impl Iterator<Item = &'a SetupLine>, warnings: &[String]) -> Html {
     html! {
         section .setup {
             h2 { "Setup" }
@@ -58,11 +58,11 @@ pub(super) fn setup<'a>(lines: impl Iterator<Item = &'a SetupLine>, warnings: &[
     }
 }
 
-pub(super) fn tiles(tiles: &[Tile]) -> Markup {
+pub(super) fn tiles(tiles: &[Tile]) -> Html {
     html! { @if !tiles.is_empty() { ul .tiles { @for tile in tiles { (render_tile(tile)) } } } }
 }
 
-fn render_tile(tile: &Tile) -> Markup {
+fn render_tile(tile: &Tile) -> Html {
     let LabeledValue { text, interval, .. } = &tile.value;
     html! {
         li class=[tile.mark.map(mark_class)] {
@@ -83,7 +83,7 @@ fn render_tile(tile: &Tile) -> Markup {
     }
 }
 
-pub(super) fn impacts_and_paths(visuals: &Visuals) -> Markup {
+pub(super) fn impacts_and_paths(visuals: &Visuals) -> Html {
     html! {
         @if !visuals.impacts.is_empty() {
             div .impacts {
@@ -100,7 +100,7 @@ pub(super) fn impacts_and_paths(visuals: &Visuals) -> Markup {
 
 /// Renders a request path as boxes joined by bands. Band thickness is proportional to request rate,
 /// with a 1 px minimum.
-fn request_path(path: &RequestPath) -> Markup {
+fn request_path(path: &RequestPath) -> Html {
     const MAX_THICKNESS_PX: f64 = 18.0;
 
     let max_rate = path
@@ -123,6 +123,6 @@ fn request_path(path: &RequestPath) -> Markup {
     }
 }
 
-fn node(node: &PathNode) -> Markup {
+fn node(node: &PathNode) -> Html {
     html! { li .stop { b dir="auto" { (node.name) } small { (with_nbsp(&node.details)) } } }
 }

@@ -3,7 +3,7 @@
 //! The Content Security Policy blocks inline `style` attributes, so column widths are set on
 //! `<col>` elements.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use unicode_width::UnicodeWidthStr;
 
 use crate::charts::table::Gauge;
@@ -34,7 +34,7 @@ pub(super) fn split_wide_tables(tables: &[SummaryTable]) -> Vec<SummaryTable> {
     blocks
 }
 
-pub(super) fn table(table: &SummaryTable, intervals: IntervalDisplay) -> Markup {
+pub(super) fn table(table: &SummaryTable, intervals: IntervalDisplay) -> Html {
     let has_case_rows = table.has_cases_as_rows;
     let has_thresholds = table.columns.iter().any(|column| !column.note.is_empty());
 
@@ -83,7 +83,7 @@ fn name_column_width(table: &SummaryTable) -> usize {
     (longest.unwrap_or(0) * 8 + 36).clamp(110, 260)
 }
 
-fn headings(table: &SummaryTable) -> Markup {
+fn headings(table: &SummaryTable) -> Html {
     // "staleness", the longest word in a metric label, needs a soft hyphen to fit on a phone. Add
     // it only when the columns are metrics, since other headings may be user-defined names.
     let text = |column: &TableColumn| {
@@ -107,7 +107,7 @@ fn headings(table: &SummaryTable) -> Markup {
     }
 }
 
-fn row(row: &TableRow, table: &SummaryTable, intervals: IntervalDisplay) -> Markup {
+fn row(row: &TableRow, table: &SummaryTable, intervals: IntervalDisplay) -> Html {
     html! {
         tr class=[row.mark.map(mark_class)] {
             th scope="row" .derived[row.name.starts_with(' ')] {
@@ -121,7 +121,7 @@ fn row(row: &TableRow, table: &SummaryTable, intervals: IntervalDisplay) -> Mark
     }
 }
 
-fn cell(cell: &TableCell, column: &TableColumn, intervals: IntervalDisplay) -> Markup {
+fn cell(cell: &TableCell, column: &TableColumn, intervals: IntervalDisplay) -> Html {
     let class = match cell.mark {
         Some(mark) => Some(mark_class(mark)),
         None if column.is_text => Some("words"),
@@ -139,7 +139,7 @@ fn cell(cell: &TableCell, column: &TableColumn, intervals: IntervalDisplay) -> M
     }
 }
 
-fn bar(gauge: Gauge) -> Markup {
+fn bar(gauge: Gauge) -> Html {
     let percent = |fraction: f64| format!("{:.1}%", 100.0 * fraction.clamp(0.0, 1.0));
     html! {
         svg .gauge aria-hidden="true" {
@@ -166,9 +166,9 @@ pub(super) fn mark_class(mark: VerdictMark) -> &'static str {
 }
 
 /// Renders a `ReportPart`'s table, treating the first row and column as headers.
-pub(super) fn plain_table(grid: &Grid) -> Markup {
+pub(super) fn plain_table(grid: &Grid) -> Html {
     let mut rows = grid.rows.iter();
-    let headings = rows.next().map(Vec::as_slice).unwrap_or_default();
+    let headings = rows.next().map_or_default(Vec::as_slice);
 
     html! {
         table .metrics .stacked[headings.len() > 4] {

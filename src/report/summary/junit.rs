@@ -1,6 +1,6 @@
 //! Exports threshold verdicts as JUnit XML so that CI systems can display them as test results.
 
-use maud::{Markup, PreEscaped, html};
+use maud::{Html, html};
 
 use edgelag_experiment::{Assessment, Check, Status};
 use edgelag_scenario::text::escape;
@@ -76,7 +76,7 @@ pub(crate) fn junit(run: &DecidedRun) -> String {
     let errors = with_status(Status::Inconclusive) + usize::from(partial.is_some());
 
     let document = html! {
-        (PreEscaped("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"))
+        (Html::from_already_escaped_const("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"))
         testsuites name=(escape(name)) tests=(count) failures=(failures) errors=(errors) {
             "\n"
             testsuite name="thresholds" tests=(count) failures=(failures) errors=(errors) {
@@ -133,7 +133,7 @@ impl TestCase {
         }
     }
 
-    fn to_markup(&self) -> Markup {
+    fn to_markup(&self) -> Html {
         html! {
             testcase classname=(self.class) name=(self.name) {
                 @match self.status {

@@ -106,10 +106,7 @@ pub(crate) fn size_warning(
 
     let SizeDiagnosis { summary, obstacle } = diagnose_size(case)?;
     let key = find_obstacle_key(&obstacle, document);
-    let cause = key
-        .as_ref()
-        .map(|key| format!(" (`{key}`)"))
-        .unwrap_or_default();
+    let cause = key.as_ref().map_or_default(|key| format!(" (`{key}`)"));
     let message = format!(
         "each trial simulates {operations:.0e} operations, because {summary}: {}{cause}; \
          {SHORTEN_OR_SHARD_HELP}",

@@ -100,7 +100,7 @@ impl Axis {
     /// keys the cases will have.
     pub(super) fn typical_patch(&self) -> Patch {
         let value = self.values.iter().find(|value| !value.is_off());
-        value.map(|value| self.patch(value)).unwrap_or_default()
+        value.map_or_default(|value| self.patch(value))
     }
 
     /// Expands this axis's short keys to full paths in the scenario `root`.

@@ -44,11 +44,7 @@ impl Sites {
             let settings = ServerSettings {
                 concurrency: spec.concurrency.value().copied(),
                 queue: spec.queue.value().copied(),
-                service: spec
-                    .service
-                    .value()
-                    .map(ServiceSpec::times)
-                    .unwrap_or_default(),
+                service: spec.service.value().map_or_default(ServiceSpec::times),
             };
             check_site(name, spec, errors);
 

@@ -114,11 +114,7 @@ impl<'a> ServerKeys<'a> {
             concurrency: tier.concurrency.as_ref(),
             queue: tier.queue.as_ref(),
             service_span: tier.service.as_ref().map(Spanned::span),
-            service: tier
-                .service
-                .value()
-                .map(ServiceSpec::times)
-                .unwrap_or_default(),
+            service: tier.service.value().map_or_default(ServiceSpec::times),
             primary: ServiceTimes::default(),
         }
     }
@@ -128,11 +124,7 @@ impl<'a> ServerKeys<'a> {
             concurrency: spec.concurrency.as_ref(),
             queue: spec.queue.as_ref(),
             service_span: spec.service.as_ref().map(Spanned::span),
-            service: spec
-                .service
-                .value()
-                .map(ServiceSpec::times)
-                .unwrap_or_default(),
+            service: spec.service.value().map_or_default(ServiceSpec::times),
             primary: match spec.service.value() {
                 Some(ServiceSpec::ByKind(table)) => table.primary_times(),
                 Some(ServiceSpec::All(_)) | None => ServiceTimes::default(),

@@ -135,7 +135,7 @@ impl Sessions {
             // An error in the main session stops the server and is printed on exit. Errors in other
             // sessions would go unseen, so report them here.
             if !is_main && let Err(error) = &result {
-                error.report();
+                _ = error.report();
             }
             result
         };

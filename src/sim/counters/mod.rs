@@ -111,7 +111,7 @@ impl TrialResult {
         reason = "postcard accepts all these types, and a vector does not run full"
     )]
     pub fn to_bytes(&self) -> Vec<u8> {
-        postcard::to_stdvec(self).expect("counts can be written into memory")
+        postcard::to_vec(self).expect("counts can be written into memory")
     }
 
     /// Deserializes the output of [`TrialResult::to_bytes`]. Returns `None` if `bytes` is

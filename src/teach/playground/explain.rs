@@ -138,10 +138,7 @@ pub(super) fn explain(read: &ExplainRequest) -> Result<ExplainedRead, RequestErr
         verdict: fixes
             .as_ref()
             .and_then(|fixes| fixes.summary.lines.first().cloned()),
-        fixes: fixes
-            .as_ref()
-            .map(FixComparison::describe_rows)
-            .unwrap_or_default(),
+        fixes: fixes.as_ref().map_or_default(FixComparison::describe_rows),
     })
 }
 

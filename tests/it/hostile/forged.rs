@@ -63,7 +63,7 @@ impl SavedShard {
     }
 
     fn report_with_header(&self, header: &JournalHeader) -> CommandOutput {
-        self.report_with_entry(0, postcard::to_stdvec(header).unwrap())
+        self.report_with_entry(0, postcard::to_vec(header).unwrap())
     }
 
     /// Rewrites the journal with `entry` at `index`, then runs `report` on it.
@@ -168,7 +168,7 @@ fn escapes_control_characters_in_header() {
 
 /// Reinterprets `value` as a `T` by round-tripping it through postcard.
 fn reinterpret<T: serde::de::DeserializeOwned>(value: &impl serde::Serialize) -> T {
-    postcard::from_bytes(&postcard::to_stdvec(value).unwrap()).unwrap()
+    postcard::from_bytes(&postcard::to_vec(value).unwrap()).unwrap()
 }
 
 /// `report` must reject a trial whose shape doesn't match its scenario, rather than panic.

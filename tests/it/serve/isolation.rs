@@ -178,6 +178,6 @@ fn polling_loop_terminates() {
         let old = read();
         server.put("CDG", change, "new");
         let polls = (0..1_000).position(|_| read() != old);
-        assert!(matches!(polls, Some(598..=601)), "{path}: {polls:?}");
+        std::assert_matches!(polls, Some(598..=601), "{path}");
     }
 }

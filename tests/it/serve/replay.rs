@@ -24,7 +24,7 @@ fn busy_session(options: &str) -> Server {
         server.get("NRT", "k%200");
 
         let long_ttl_read = server.call_from("NRT", "GET", "/k%201?cache_ttl=300");
-        assert!(matches!(long_ttl_read.status_code, 200 | 404));
+        std::assert_matches!(long_ttl_read.status_code, 200 | 404);
 
         server.get("CDG", "k%201");
         if round % 7 == 0 {

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Reproduces the client compatibility table in docs/src/reference/server.md. Requires Node.js 22.22
+# Reproduces the client compatibility table in docs/src/reference/server.md. Requires Node.js 26
 # or later and access to the npm registry.
 #
 #     EDGELAG_BINARY=$PWD/target/release/edgelag tools/npm/clients/run.sh DIR [VITEST ARGS]

@@ -37,7 +37,7 @@ unset EDGELAG_BINARY EDGELAG_URL
 # --prefix keeps npm from picking up a project in a parent directory. --legacy-peer-deps skips
 # resolving Vitest's many optional peer dependencies.
 npm install -D --prefix . --legacy-peer-deps --prefer-offline --no-audit --no-fund \
-  ../packages/*.tgz vitest@4.1.12
+  ../packages/*.tgz vitest@5.1.2
 
 # Raise the timeout, since a debug build needs over 10 s of CPU time to explain the stale read.
 NO_COLOR=1 npx vitest run --hookTimeout 300000 2>&1 | tee output || true

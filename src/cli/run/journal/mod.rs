@@ -54,7 +54,7 @@ pub(super) enum OpenedJournal {
 impl Journal {
     /// Creates a journal containing only `header`, atomically replacing any existing journal.
     pub(super) fn create(dir: &Directory, header: JournalHeader) -> io::Result<Journal> {
-        let entry = frame(&postcard::to_stdvec(&header).map_err(io::Error::other)?);
+        let entry = frame(&postcard::to_vec(&header).map_err(io::Error::other)?);
         let mut file = dir.new_file(UNFINISHED_JOURNAL)?;
 
         let result = file

@@ -242,9 +242,7 @@ fn heatmap(data: &ChartData, series: &Series, grid: &CaseGrid) -> Chart {
     };
     let row = |&row: &usize| {
         let cases = columns.iter().map(|&column| grid.cases[row][column]);
-        cases
-            .map(|case| case.map(cell).unwrap_or_default())
-            .collect()
+        cases.map(|case| case.map_or_default(cell)).collect()
     };
 
     let [first, second] = &grid.settings;

@@ -297,8 +297,7 @@ pub(super) fn causes(data: &ChartData) -> Option<Chart> {
         value: point
             .stale_read_fraction
             .as_ref()
-            .map(labeled_percent)
-            .unwrap_or_default(),
+            .map_or_default(labeled_percent),
     });
 
     let mut title = "Causes of stale reads".to_owned();

@@ -164,7 +164,7 @@ impl DrawnReads {
         };
         self.scratch.resize(self.reads.len(), filler);
 
-        let bits = u64::BITS - numbering.key_count.leading_zeros();
+        let bits = numbering.key_count.bit_width();
         let digit_count = bits.div_ceil(MAX_DIGIT_BITS);
         let digit_bits = bits.div_ceil(digit_count);
 

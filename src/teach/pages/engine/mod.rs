@@ -1,7 +1,7 @@
 //! Connects a page to the simulation engine.
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use maud::{Markup, PreEscaped, html};
+use maud::{Html, html};
 
 /// The backend that runs a page's simulations.
 #[derive(Clone, Copy)]
@@ -23,7 +23,7 @@ impl Engine<'_> {
     }
 
     /// Renders the data blocks that `engine.js` loads the engine from.
-    pub(crate) fn elements(self) -> Markup {
+    pub(crate) fn elements(self) -> Html {
         let wasm = if let Engine::Wasm(bytes) = self {
             bytes
         } else {
@@ -37,6 +37,6 @@ impl Engine<'_> {
 }
 
 /// Wraps `text`, unescaped, in an inert `<script>` element for the page's JavaScript to read.
-pub(crate) fn data_block(id: &str, text: &str) -> Markup {
-    html! { script type="text/plain" id=(id) { (PreEscaped(text)) } }
+pub(crate) fn data_block(id: &str, text: &str) -> Html {
+    html! { script type="text/plain" id=(id) { (Html::from_already_escaped(text.to_owned())) } }
 }

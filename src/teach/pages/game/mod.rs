@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use maud::{DOCTYPE, PreEscaped, html};
+use maud::{DOCTYPE, Html, html};
 use serde_json::json;
 
 use edgelag_report::charts::LAND;
@@ -37,12 +37,12 @@ pub(crate) fn render(playground_url: Option<&str>, engine: Option<Engine>) -> St
         html lang="en" {
             (head("Catch the old value", &policy, STYLE))
             body {
-                (PreEscaped(include_str!("glyphs.html")))
-                (PreEscaped(include_str!("page.html")))
-                script #stored type="application/json" { (PreEscaped(include_str!("stored.json"))) }
-                script #links-out type="application/json" { (PreEscaped(links)) }
+                (Html::from_already_escaped_const(include_str!("glyphs.html")))
+                (Html::from_already_escaped_const(include_str!("page.html")))
+                script #stored type="application/json" { (Html::from_already_escaped_const(include_str!("stored.json"))) }
+                script #links-out type="application/json" { (Html::from_already_escaped(links)) }
                 (data_block("land-outline", LAND))
-                script { (PreEscaped(script)) }
+                script { (Html::from_already_escaped(script)) }
                 // The engine is several megabytes, so it goes last to avoid delaying the first
                 // scene.
                 @if let Some(engine) = engine { (engine.elements()) }

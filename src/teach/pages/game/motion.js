@@ -84,17 +84,18 @@ export function eachFrame(step) {
 export async function elapse(duration, render) {
   if (shouldAnimate()) {
     let elapsed = 0;
-    await new Promise((resolve) => {
-      eachFrame((delta) => {
-        elapsed += delta;
-        if (elapsed >= duration || !shouldAnimate()) {
-          resolve();
-          return false;
-        }
-        render(elapsed);
-        return true;
-      });
+    /** @type {PromiseWithResolvers<void>} */
+    const { promise, resolve } = Promise.withResolvers();
+    eachFrame((delta) => {
+      elapsed += delta;
+      if (elapsed >= duration || !shouldAnimate()) {
+        resolve();
+        return false;
+      }
+      render(elapsed);
+      return true;
     });
+    await promise;
   }
   render(duration);
 }

@@ -5,7 +5,7 @@ use std::io::Read;
 use base64::prelude::{BASE64_STANDARD, Engine};
 use flate2::Compression;
 use flate2::bufread::ZlibEncoder;
-use maud::{Markup, PreEscaped, html};
+use maud::{Html, html};
 
 /// The zlib compression level (0 to 9). Level 9 is five times slower, and its output is only 2%
 /// smaller. The zlib format, which browsers call `deflate`, has no timestamp, so the page is
@@ -13,7 +13,7 @@ use maud::{Markup, PreEscaped, html};
 const COMPRESSION_LEVEL: Compression = Compression::new(5);
 
 /// Renders an element from which the page's JavaScript can recover `bytes` exactly.
-pub(super) fn embed_file(name: &str, bytes: &[u8]) -> Markup {
+pub(super) fn embed_file(name: &str, bytes: &[u8]) -> Html {
     let mut compressed = Vec::new();
     ZlibEncoder::new(bytes, COMPRESSION_LEVEL)
         .read_to_end(&mut compressed)
@@ -21,7 +21,7 @@ pub(super) fn embed_file(name: &str, bytes: &[u8]) -> Markup {
 
     html! {
         script type="application/octet-stream" data-file=(name) data-length=(bytes.len()) {
-            (PreEscaped(BASE64_STANDARD.encode(compressed)))
+            (Html::from_already_escaped(BASE64_STANDARD.encode(compressed)))
         }
     }
 }

@@ -1,6 +1,6 @@
 //! Renders the playground as one HTML page, which works offline if the engine is embedded.
 
-use maud::{DOCTYPE, Markup, PreEscaped, html};
+use maud::{DOCTYPE, Html, html};
 use serde::Serialize;
 
 use edgelag_report::charts::LAND;
@@ -52,7 +52,7 @@ pub(super) fn render(
                 (embed_file("schema.json", SCHEMA.as_bytes()))
                 (engine.elements())
                 (data_block("land-outline", LAND))
-                script type="module" { (PreEscaped(script)) }
+                script type="module" { (Html::from_already_escaped(script)) }
             }
         }
     };
@@ -63,7 +63,7 @@ fn json(value: &impl Serialize) -> String {
     serde_json::to_string(value).expect("all keys are strings")
 }
 
-fn body(game_url: Option<&str>) -> Markup {
+fn body(game_url: Option<&str>) -> Html {
     html! {
         a .skip href="#results" { "Skip to the results" }
         (header(game_url))
@@ -81,7 +81,7 @@ fn body(game_url: Option<&str>) -> Markup {
     }
 }
 
-fn header(game_url: Option<&str>) -> Markup {
+fn header(game_url: Option<&str>) -> Html {
     html! {
         header #top {
             p .brand { b { "edgelag" } " playground" }
@@ -102,7 +102,7 @@ fn header(game_url: Option<&str>) -> Markup {
 }
 
 /// Renders the section that holds the scenario controls.
-fn setup() -> Markup {
+fn setup() -> Html {
     html! {
         section #setup aria-label="Scenario" {
             h1 #title dir="auto" { "edgelag" }
@@ -116,7 +116,7 @@ fn setup() -> Markup {
 }
 
 /// Renders the results summary and the tabbed panels below it.
-fn results() -> Markup {
+fn results() -> Html {
     html! {
         main #results tabindex="-1" {
             div #outcome {
@@ -140,15 +140,15 @@ fn results() -> Markup {
     }
 }
 
-fn tab(id: &str, title: &str) -> Markup {
+fn tab(id: &str, title: &str) -> Html {
     html! { button id={ (id) "-tab" } type="button" role="tab" aria-controls=(id) { (title) } }
 }
 
-fn panel(id: &str, content: &Markup) -> Markup {
+fn panel(id: &str, content: &Html) -> Html {
     html! { div id=(id) .panel role="tabpanel" aria-labelledby={ (id) "-tab" } hidden { (content) } }
 }
 
-fn charts() -> Markup {
+fn charts() -> Html {
     html! {
         div #tiles .report {}
         div #map-tool {}
@@ -164,7 +164,7 @@ fn charts() -> Markup {
     }
 }
 
-fn editor() -> Markup {
+fn editor() -> Html {
     html! {
         p .fine {
             "Results update as you type. Ctrl + Space lists the possible keys and values. "
@@ -175,7 +175,7 @@ fn editor() -> Markup {
     }
 }
 
-fn library_dialog() -> Markup {
+fn library_dialog() -> Html {
     html! {
         dialog #library aria-label="Lessons and examples" {
             div .search {

@@ -39,6 +39,7 @@ export async function showPlayback(panel, { name, text }, send, options = {}) {
   if (document.documentElement.dataset.step === "world") world.querySelector(".play").focus();
 }
 
+/** @returns {Promise<void>} */
 function untilVisible(element) {
   return new Promise((resolve) => {
     const observer = new ResizeObserver(() => {

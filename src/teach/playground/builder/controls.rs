@@ -348,7 +348,7 @@ fn text_box(field: Field, design: &Design, case: &Case) -> Control {
     };
 
     let input = Input::Text {
-        value: value.map(display).unwrap_or_default(),
+        value: value.map_or_default(display),
         placeholder,
         target: Target::Field(field),
     };

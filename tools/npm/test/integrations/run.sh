@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Installs the npm tarballs alongside Cloudflare's tools (about 1 GB) and runs the example under
-# each tool. Uses the versions that the guide lists for the Node.js release in PATH.
+# each tool.
 #
 # usage: run.sh BINARY [DIR]      pass DIR to reuse the installation across runs
 set -euo pipefail
@@ -12,13 +12,7 @@ work_dir=${2:-$tmp_dir/project}
 mkdir -p "$work_dir"
 cd "$work_dir"
 
-if [[ $(node --version) == v20.* ]]; then
-  pool=@cloudflare/vitest-pool-workers
-  tools=(wrangler@4.86.0 vitest@4.1.12 "$pool@0.15.1" @cloudflare/vite-plugin@1.34.0)
-else
-  pool=@cloudflare/vitest-plugin
-  tools=(wrangler@4.173.1 vitest@5.1.2 "$pool@1.11.3" @cloudflare/vite-plugin@1.72.0)
-fi
+tools=(wrangler@4.178.0 vitest@5.1.2 @cloudflare/vitest-plugin@1.11.3 @cloudflare/vite-plugin@2.2.3)
 
 unset EDGELAG_BINARY EDGELAG_URL
 export CI=1 NO_COLOR=1 WRANGLER_SEND_METRICS=false
@@ -41,7 +35,7 @@ for kind in forks threads; do
 done
 
 echo "Vitest in workerd"
-sed "s|@cloudflare/vitest-plugin|$pool|" "$example/vitest.config.js" >vitest.config.js
+cp "$example/vitest.config.js" .
 vitest preferences.test.js lifetime.test.js bindings.test.js
 
 echo "Types"

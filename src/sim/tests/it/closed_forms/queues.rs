@@ -130,7 +130,7 @@ fn loss_system_matches_erlang_b() {
 fn mean_waits_match_pollaczek_khinchine() {
     // Build a two-phase hyperexponential with balanced means and a squared coefficient of variation
     // of 4.
-    let weight = 0.5 * (1.0 + 0.6f64.sqrt());
+    let weight = f64::midpoint(1.0, 0.6f64.sqrt());
     let [short, long] = [weight, 1.0 - weight].map(|weight| {
         let mean = (0.5e6 / weight).round();
         format!("{{ weight = {weight}, of.exponential.mean = '{mean}ns' }}")
