@@ -68,7 +68,7 @@ fn rejects_what_the_limits_would_get_wrong() {
         ("--set duration=1h", "measures whole days"),
         ("--set peak.sale={for='1h',factor=2}", "cannot be combined"),
         (
-            "--set namespace.kv.token.when_behind=wait",
+            "--set namespace.kv.cache.local.refresh_every=1min",
             "don't count the requests",
         ),
     ] {

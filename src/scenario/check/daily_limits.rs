@@ -23,7 +23,6 @@ pub(crate) fn check_daily_limits(case: &Case, document: &Document, errors: &mut 
 fn find_conflict(case: &Case, index: NamespaceIx) -> Option<(&'static str, &'static str)> {
     let namespace = &case.namespaces[index];
     let measured = case.plan.duration.since(case.plan.warmup);
-    let has_tokens = case.clients(index).any(|clients| clients.token.is_some());
 
     if !matches!(namespace.policy.kind(), PolicyKind::Stores(_)) {
         Some((
@@ -41,9 +40,9 @@ fn find_conflict(case: &Case, index: NamespaceIx) -> Option<(&'static str, &'sta
             "daily limits cannot be combined with scheduled faults, peaks, or a cold start",
             "describe a busy day with its own rates, or with `day`",
         ))
-    } else if namespace.polls() || namespace.change_stream.is_some() || has_tokens {
+    } else if namespace.polls() || namespace.change_stream.is_some() {
         Some((
-            "daily limits don't count the requests of polls, change streams, or tokens",
+            "daily limits don't count the requests of polls or change streams",
             "describe those requests as clients, or use another price list",
         ))
     } else if !measured.as_nanos().is_multiple_of(Duration::DAY.as_nanos()) {
