@@ -34,9 +34,8 @@ cp test/own-scenario.{js,toml} "$work_dir/project"
 
 cd "$work_dir/project"
 unset EDGELAG_BINARY EDGELAG_URL
-# --prefix keeps npm from picking up a project in a parent directory. --legacy-peer-deps skips
-# resolving Vitest's many optional peer dependencies.
-npm install -D --prefix . --legacy-peer-deps --prefer-offline --no-audit --no-fund \
+# --prefix keeps npm from picking up a project in a parent directory.
+npm install -D --prefix . --prefer-offline --no-audit --no-fund \
   ../packages/*.tgz vitest@5.1.2
 
 # Raise the timeout, since a debug build needs over 10 s of CPU time to explain the stale read.
