@@ -11,7 +11,6 @@ use super::replica_op::ReplicaOp;
 use crate::hedge_delay::LatencyQuantiles;
 
 /// A policy's view of one namespace while it handles an event, plus the buffer for its effects.
-#[derive(Debug)]
 pub struct PolicyContext<'a> {
     /// Replica locations, the current leader, and known failures.
     pub placement: &'a Placement,
@@ -22,6 +21,8 @@ pub struct PolicyContext<'a> {
     /// True if no other pending message or timer could still deliver this op's version. Pull
     /// requests carry no version, so they don't count.
     pub no_other_delivery: bool,
+    /// Returns true if this op's write is queued or in service at a replica.
+    pub is_storing: &'a dyn Fn(ReplicaIx) -> bool,
     /// The schedule of peer-to-peer syncs, for policies that use gossip or anti-entropy.
     pub contacts: &'a mut GossipSchedule,
     /// Past read latencies per coordinator, tracked only if the policy needs them.

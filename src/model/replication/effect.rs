@@ -125,6 +125,15 @@ pub enum Effect {
         /// The tag that identifies this timer within the op.
         timer: Timer,
     },
+    /// Fires `timer` once `replica` has stored the write that waits for its servers, or has lost it.
+    AwaitStore {
+        /// A replica that [is storing](super::PolicyContext::is_storing) the write.
+        replica: ReplicaIx,
+        /// The participant that receives [`Message::Timer`].
+        at: Participant,
+        /// The tag that identifies this timer within the op.
+        timer: Timer,
+    },
     /// Delivers [`Message::CaughtUp`] to `replica` once it reaches `target` in the log.
     AwaitLog {
         /// The lagging replica.

@@ -72,6 +72,15 @@ impl Epidemic<'_> {
             return;
         }
 
+        if let Some(replica) = self.awaited_home(write, context) {
+            context.effects.push(Effect::AwaitStore {
+                replica,
+                at: Participant::Coordinator,
+                timer: Timer::Contact,
+            });
+            return;
+        }
+
         let now = context.now;
         let contacts = context
             .contacts
@@ -97,6 +106,19 @@ impl Epidemic<'_> {
         }
 
         self.keep_spreading(write, context);
+    }
+
+    /// Returns a replica that is storing the write, if every home replica that lacks it is doing so.
+    /// No contact can help until one of them has finished.
+    fn awaited_home(&self, write: &ReplicaOp, context: &PolicyContext) -> Option<ReplicaIx> {
+        let lacking = || {
+            self.homes
+                .iter()
+                .filter(|&home| !context.holds(home, write))
+        };
+        lacking()
+            .next()
+            .filter(|_| lacking().all(context.is_storing))
     }
 
     /// Gossips deleted values after their tombstone has expired (data resurrection).

@@ -3,6 +3,7 @@
 //! Only the `replica` module mutates this state. Caches, clients, and observers just read it.
 
 pub(crate) mod background_traffic;
+pub(crate) mod being_stored;
 pub(crate) mod channels;
 pub(crate) mod commits;
 pub(crate) mod confirmations;
@@ -26,7 +27,7 @@ pub(crate) mod write_log;
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use rustc_hash::{FxHashMap, FxHashSet};
+use rustc_hash::FxHashMap;
 
 use edgelag_base::{
     InitialVersions, KeyId, LocationIx, NamespaceIx, ReplicaIx, RngStream, Time, Version,
@@ -42,6 +43,7 @@ use edgelag_model::replication::{
 use crate::event::GroupId;
 use crate::faults::clock_faults;
 use crate::group::background_traffic::BackgroundTraffic;
+use crate::group::being_stored::BeingStored;
 use crate::group::channels::Channels;
 use crate::group::confirmations::Confirmations;
 use crate::group::in_flight_writes::InFlightWrites;
@@ -104,7 +106,7 @@ pub(crate) struct ReplicaGroup<'a> {
     pub(crate) unapplied: UnappliedWrites,
     /// Writes that are queued or in service at a replica. Tracked only if duplicate delivery is
     /// possible.
-    pub(crate) being_stored: FxHashSet<ReceivedWrite>,
+    pub(crate) being_stored: BeingStored,
     /// The clocks that timestamp writes, or `None` if writes are ordered by arrival.
     pub(crate) clocks: Option<Clocks>,
     /// Pending writes, tracked only if updates use compare-and-set or run at the key's owner.
@@ -172,7 +174,7 @@ impl<'a> ReplicaGroup<'a> {
             lagging: LaggingWrites::default(),
             journal: replays_log.then(Journal::default),
             unapplied: UnappliedWrites::default(),
-            being_stored: FxHashSet::default(),
+            being_stored: BeingStored::default(),
             clocks,
             in_flight_writes: compares_versions.then(InFlightWrites::default),
             contacts: GossipSchedule::default(),
@@ -253,7 +255,7 @@ impl<'a> ReplicaGroup<'a> {
         let latest_version = self.replicas.latest_version(write.replica, write.key);
         self.replicas
             .ignores(write.key, latest_version, write.version)
-            || self.being_stored.contains(&write)
+            || self.being_stored.contains(write)
     }
 
     /// Returns the newest stored or in-flight version of `key` at the replica that orders

@@ -11,6 +11,8 @@ use crate::context::budget::RepeatingTimer;
 use crate::context::effect::Effect;
 use crate::event::Event;
 use crate::event::hold::ReplicaOpId;
+use crate::group::being_stored::SleepingTimer;
+use crate::group::unapplied_writes::ReceivedWrite;
 use crate::replica::waiting::WaitCondition;
 use crate::trace::StepKind;
 use crate::trial::streams::StreamLabel;
@@ -34,6 +36,8 @@ impl ReplicaHandler<'_, '_> {
         } else {
             ReplicaAccess::ReadWrite(&mut self.group.replicas)
         };
+        let ReplicaOp { key, version, .. } = running.replica_op;
+        let being_stored = &self.group.being_stored;
         let mut context = PolicyContext {
             placement: &self.group.placement,
             replicas,
@@ -41,6 +45,13 @@ impl ReplicaHandler<'_, '_> {
             // Compare as `u16`, because the count of pending pull requests can wrap when the pull
             // interval is much shorter than the message delay.
             no_other_delivery: other_holds as u16 == running.replica_op.pulls,
+            is_storing: &|replica| {
+                being_stored.contains(ReceivedWrite {
+                    replica,
+                    key,
+                    version,
+                })
+            },
             contacts: &mut self.group.contacts,
             read_latencies: &self.group.read_latencies,
             rng_stream: self.group.stream,
@@ -81,6 +92,12 @@ impl ReplicaHandler<'_, '_> {
                 self.schedule(id, after, |hold| {
                     Event::AtMember(hold, at, Message::Timer(timer))
                 });
+            }
+            PolicyEffect::AwaitStore { replica, at, timer } => {
+                let write = self.write_at(id, replica);
+                let hold = self.replica_ops.hold(id);
+                let timer = SleepingTimer { hold, at, timer };
+                self.group.being_stored.sleep(write, timer);
             }
             PolicyEffect::AwaitLog { replica, target } => {
                 self.wait_at(id, replica, WaitCondition::Log(target));

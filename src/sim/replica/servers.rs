@@ -1,7 +1,7 @@
 //! Models limited replica capacity: requests and messages queue for a server, and a full queue
 //! sheds load.
 
-use edgelag_base::{Failure, LocationIx, ReplicaIx};
+use edgelag_base::{Duration, Failure, LocationIx, ReplicaIx};
 use edgelag_model::cache::ReadResponse;
 use edgelag_model::case::Namespace;
 use edgelag_model::network::Leg;
@@ -15,6 +15,7 @@ use crate::event::hold::{Hold, ReplicaOpId};
 use crate::event::priority;
 use crate::faults::Transmission;
 use crate::faults::connections::retransmit_limit;
+use crate::group::being_stored::SleepingTimer;
 use crate::group::membership::MissedWrite;
 use crate::group::terms::Term;
 use crate::group::unapplied_writes::ReceivedWrite;
@@ -126,7 +127,7 @@ impl ReplicaHandler<'_, '_> {
             && (message == Message::Hint || is_behind_backlog(station))
         {
             let job = ReplicaJob::Deliver(self.replica_ops.hold(id), node, message);
-            self.group.being_stored.extend(write);
+            self.enter_server(write);
             self.stations.submit_in_background(
                 self.context,
                 station,
@@ -139,13 +140,14 @@ impl ReplicaHandler<'_, '_> {
         match self.submit(id, location, task, |hold| {
             ReplicaJob::Deliver(hold, node, message)
         }) {
-            Submission::Accepted => self.group.being_stored.extend(write),
+            Submission::Accepted => self.enter_server(write),
             Submission::Immediate => self.deliver(id, node, message),
             Submission::Rejected => self.shed_message(id, replica, message),
         }
     }
 
-    /// Returns the write carried by `message` if gossip or a catch-up could deliver a duplicate.
+    /// Returns the write carried by `message` if gossip, a hint, or a catch-up could deliver a
+    /// duplicate.
     #[inline]
     fn repeatable_write(
         &self,
@@ -161,13 +163,28 @@ impl ReplicaHandler<'_, '_> {
             message,
             Message::Store | Message::Relay | Message::Hint | Message::Spread
         ) && self.replica_ops[id].replica_op.kind == ReplicaOpKind::Write;
-        let may_repeat = self.group.spec.has_faults || self.group.spec.policy.has_anti_entropy();
+        let spec = self.group.spec;
+        let may_repeat = spec.has_faults
+            || spec.policy.has_anti_entropy()
+            || spec.policy.max_hint_delay() > Duration::ZERO;
         (is_write && may_repeat).then(|| self.write_at(id, replica))
     }
 
+    fn enter_server(&mut self, write: Option<ReceivedWrite>) {
+        if let Some(write) = write {
+            self.group.being_stored.insert(write);
+        }
+    }
+
     fn leave_server(&mut self, id: ReplicaOpId, node: Participant, message: Message) {
-        if let Some(write) = self.repeatable_write(id, node, message) {
-            self.group.being_stored.remove(&write);
+        let Some(write) = self.repeatable_write(id, node, message) else {
+            return;
+        };
+
+        for SleepingTimer { hold, at, timer } in self.group.being_stored.remove(write) {
+            let event = Event::AtMember(hold, at, Message::Timer(timer));
+            self.context
+                .schedule_after(Duration::ZERO, priority::WRITE, event);
         }
     }
 

@@ -87,6 +87,15 @@ impl HintsSpec {
             return;
         }
 
+        if (context.is_storing)(home) {
+            context.effects.push(Effect::AwaitStore {
+                replica: home,
+                at: holder,
+                timer: Timer::HandOff(home),
+            });
+            return;
+        }
+
         let is_known_down = context.placement.is_known_down(write.coordinator, home);
         let is_in_flight = write.needs_no_store.contains(home);
         if !is_known_down && !is_in_flight {

@@ -293,3 +293,26 @@ fn long_random_generation_can_be_interrupted() {
         );
     }
 }
+
+/// The replicas get 120 writes in 6 s and need 30 s for each, so the last one waits for an hour.
+/// Retrying each write every 100 ms until it's stored would take 120 × 1,800 s / 100 ms = 2 million
+/// timers, 20 times the limit.
+#[test]
+fn writes_in_a_backlog_are_not_retried() {
+    for policy in [
+        "gossip.every = '100ms'",
+        "gossip = { every = '100ms', direction = 'pull' }",
+        "quorum = { r = 1, w = 1, anti_entropy.every = '100ms' }",
+        "quorum = { r = 1, w = 1, hints.retry = '100ms' }",
+    ] {
+        let system = format!(
+            "replication.{policy}\n\
+             [site.slow]\nat = ['IAD', 'SIN']\nconcurrency = 1\nservice.write = '30s'"
+        );
+        let scenario = load(&write_scenario(&system, ""));
+        assert!(
+            finishes(&scenario.cases[0], 100_000, Execution::Sequential, 1),
+            "{policy}"
+        );
+    }
+}
