@@ -7,6 +7,7 @@ use slab::Slab;
 
 use edgelag_base::{KeyId, LocationIx, ReplicaIx, Time, Version};
 use edgelag_model::case::Visibility;
+use edgelag_model::replication::AppliedVersion;
 
 use super::selection::ObservationWeight;
 use crate::group::{ReplicaGroup, ReplicaGroups};
@@ -16,9 +17,8 @@ use crate::request::StartedWrite;
 #[derive(Default)]
 pub(super) struct TrackedWrites {
     pub(super) writes: Slab<TrackedWrite>,
-    /// The writes to update when a key changes on a replica or in a cache, as indices into
-    /// `writes`.
-    active: FxHashMap<KeyId, Vec<u32>>,
+    /// The writes to update when a key changes on a replica or in a cache.
+    active: FxHashMap<KeyId, ActiveWrites>,
     /// Writes that no watched location can miss anymore, grouped by key and sorted oldest first.
     /// They move back to `active` only if an older version reappears.
     settled: FxHashMap<KeyId, Vec<u32>>,
@@ -28,6 +28,25 @@ pub(super) struct TrackedWrites {
     pub(super) watched: Vec<u16>,
     /// Results for writes loaded from the write-only pass.
     served_since: Vec<ServedSince>,
+}
+
+/// One key's active writes, as indices into [`TrackedWrites::writes`].
+///
+/// An overloaded replica can hold up thousands of a hot key's writes while millions of fills and
+/// repairs go by, so those events must not visit the writes that they can't affect.
+#[derive(Default)]
+struct ActiveWrites {
+    committed: Vec<u32>,
+    /// No read can miss these yet, so only the replicas matter to them.
+    uncommitted: Vec<u32>,
+    /// The replica versions that all of these writes have been updated with.
+    known_versions: Vec<(ReplicaIx, Version)>,
+}
+
+impl ActiveWrites {
+    fn iter(&self) -> impl Iterator<Item = u32> {
+        self.committed.iter().chain(&self.uncommitted).copied()
+    }
 }
 
 /// The time at which a tracked write became visible at one location.
@@ -205,17 +224,53 @@ impl TrackedWrites {
         self.active.contains_key(&key)
     }
 
-    /// Returns the indices of the writes to `key` that are being actively tracked.
-    pub(super) fn active_writes(&self, key: KeyId) -> &[u32] {
-        self.active.get(&key).map_or(&[], Vec::as_slice)
+    /// Returns the indices of the committed writes to `key` that are being actively tracked.
+    pub(super) fn committed_writes(&self, key: KeyId) -> &[u32] {
+        self.active
+            .get(&key)
+            .map_or(&[], |active| &active.committed)
     }
 
-    /// Returns the index of the active write that created `version`, if any.
-    pub(super) fn find(&self, key: KeyId, version: Version) -> Option<u32> {
-        self.active_writes(key)
+    /// Records that `version` has committed. Returns the index of its write, if that is active.
+    pub(super) fn commit(&mut self, key: KeyId, version: Version, now: Time) -> Option<u32> {
+        let active = self.active.get_mut(&key)?;
+        let index = active
             .iter()
-            .copied()
-            .find(|&index| self[index].write.version == version)
+            .find(|&index| self.writes[index as usize].write.version == version)?;
+
+        self.writes[index as usize].committed = now;
+        let moved = active.uncommitted.extract_if(.., |other| *other == index);
+        active.committed.extend(moved);
+        Some(index)
+    }
+
+    /// Records that a replica has applied a version. Returns the writes that it gained or lost.
+    pub(super) fn update_key(
+        &mut self,
+        applied: &AppliedVersion,
+        group: &ReplicaGroup,
+    ) -> Vec<u32> {
+        let &AppliedVersion {
+            key,
+            replica,
+            held,
+            at,
+        } = applied;
+        self.reopen(key, held, group);
+
+        let Some(active) = self.active.get_mut(&key) else {
+            return Vec::new();
+        };
+        if active.known_versions.contains(&(replica, held)) {
+            return Vec::new();
+        }
+        active.known_versions.retain(|&(other, _)| other != replica);
+        active.known_versions.push((replica, held));
+
+        active
+            .iter()
+            .filter(|&index| self.writes[index as usize].update(replica, held, group, at))
+            .collect()
     }
 
     /// Returns the keys whose writes are being actively tracked, in ascending order.
@@ -252,8 +307,8 @@ impl TrackedWrites {
         Some(last_seen.map_or(0, |position| position + 1))
     }
 
-    /// Calls `visit` once per watched location for every write to `key`, active or settled, that is
-    /// newer than `version`.
+    /// Calls `visit` once per watched location for every committed write to `key`, active or settled,
+    /// that is newer than `version`.
     #[inline]
     pub(super) fn for_each_missed(
         &mut self,
@@ -266,7 +321,8 @@ impl TrackedWrites {
             Some(first) => &self.settled[&key][first..],
             None => &[],
         };
-        for &index in self.active.get(&key).into_iter().flatten().chain(settled) {
+        let active = self.active.get(&key).into_iter();
+        for &index in active.flat_map(|active| &active.committed).chain(settled) {
             let tracked = &mut self.writes[index as usize];
             if group.sees(key, version, tracked.write.version) {
                 continue;
@@ -292,8 +348,9 @@ impl TrackedWrites {
         {
             // Keep the reactivated writes oldest first, so moving each back to `settled` is a cheap
             // append.
-            let unsettled = self.active.entry(key).or_default();
-            unsettled.extend(settled.drain(first..));
+            let active = self.active.entry(key).or_default();
+            active.committed.extend(settled.drain(first..));
+            active.known_versions.clear();
         }
     }
 
@@ -304,36 +361,35 @@ impl TrackedWrites {
 
     /// Marks a write as active, so that it's updated whenever its key changes.
     pub(super) fn activate(&mut self, index: u32) {
-        let key = self[index].write.key;
-        self.active.entry(key).or_default().push(index);
+        let tracked = &self.writes[index as usize];
+        let active = self.active.entry(tracked.write.key).or_default();
+        if tracked.committed == Time::NEVER {
+            active.uncommitted.push(index);
+        } else {
+            active.committed.push(index);
+        }
+        active.known_versions.clear();
     }
 
-    /// Marks a write as inactive, so that changes to its key no longer update it.
+    /// Marks a committed write as inactive, so that changes to its key no longer update it.
     fn deactivate(&mut self, index: u32) {
-        let key = self[index].write.key;
-        let Some(indices) = self.active.get_mut(&key) else {
-            return;
-        };
-
-        if let Some(position) = indices.iter().position(|&other| other == index) {
-            indices.remove(position);
-        }
-        if indices.is_empty() {
-            self.active.remove(&key);
-        }
+        self.deactivate_if(self[index].write.key, |other, _| other == index);
     }
 
     /// Stops watching `key` for writes that are already committed and fully replicated.
     pub(super) fn release_applied(&mut self, key: KeyId, now: Time) {
-        let Some(indices) = self.active.get_mut(&key) else {
+        self.deactivate_if(key, |_, tracked| tracked.is_applied(now));
+    }
+
+    fn deactivate_if(&mut self, key: KeyId, is_done: impl Fn(u32, &TrackedWrite) -> bool) {
+        let Some(active) = self.active.get_mut(&key) else {
             return;
         };
 
-        indices.retain(|&index| {
-            let tracked = &self.writes[index as usize];
-            tracked.committed == Time::NEVER || !tracked.is_applied(now)
-        });
-        if indices.is_empty() {
+        active
+            .committed
+            .retain(|&index| !is_done(index, &self.writes[index as usize]));
+        if active.iter().next().is_none() {
             self.active.remove(&key);
         }
     }
@@ -358,11 +414,12 @@ impl TrackedWrites {
             }
         }
 
-        for (&key, indices) in &self.active {
+        for (&key, active) in &mut self.active {
+            active.known_versions.clear();
             let group = groups.for_key(key);
             for replica in holders(key) {
                 let held = group.replicas.version_at(replica, key, now);
-                for &index in indices {
+                for index in active.iter() {
                     self.writes[index as usize].update(replica, held, group, now);
                 }
             }

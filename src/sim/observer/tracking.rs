@@ -61,20 +61,9 @@ impl Observers {
         applied: &AppliedVersion,
     ) {
         let group = view.groups[namespace].for_key(applied.key);
-        self.tracked_writes[namespace].reopen(applied.key, applied.held, group);
-
-        // Loop by index: `schedule_checks` needs `&mut self`, and cloning the list would allocate.
-        for position in 0..self.tracked_writes[namespace]
-            .active_writes(applied.key)
-            .len()
-        {
-            let write = self.tracked_writes[namespace].active_writes(applied.key)[position];
-            let tracked = &mut self.tracked_writes[namespace][write];
-            let has_changed = tracked.update(applied.replica, applied.held, group, applied.at);
-            if has_changed {
-                let id = TrackedWriteId { namespace, write };
-                self.schedule_checks(view, id, |_, reader| reader.awaits_replicas);
-            }
+        for write in self.tracked_writes[namespace].update_key(applied, group) {
+            let id = TrackedWriteId { namespace, write };
+            self.schedule_checks(view, id, |_, reader| reader.awaits_replicas);
         }
         self.release_if_recorded(view, namespace, applied.key);
     }
@@ -86,19 +75,13 @@ impl Observers {
             namespace, version, ..
         } = *commit;
         let key = commit.write.key;
-        if let Some(write) = self.tracked_writes[namespace].find(key, version) {
-            self.on_tracked_commit(view, TrackedWriteId { namespace, write });
+        let now = view.context.now();
+        if let Some(write) = self.tracked_writes[namespace].commit(key, version, now) {
+            self.schedule_checks(view, TrackedWriteId { namespace, write }, |_, _| true);
             self.release_if_recorded(view, namespace, key);
         }
 
         self.probe(view, commit);
-    }
-
-    fn on_tracked_commit(&mut self, view: &TrialView, id: TrackedWriteId) {
-        let now = view.context.now();
-        let tracked = &mut self.tracked_writes[id.namespace][id.write];
-        tracked.committed = now;
-        self.schedule_checks(view, id, |_, _| true);
     }
 
     /// Stops updating the committed, fully replicated writes to `key`, since their records are
@@ -172,7 +155,7 @@ impl Observers {
         }
     }
 
-    /// Schedules checks for the active writes to `key` at each location matching `has_changed`.
+    /// Schedules checks for the active, committed writes to `key` at each location matching `has_changed`.
     pub(super) fn recheck_key(
         &mut self,
         view: &TrialView,
@@ -181,8 +164,8 @@ impl Observers {
         has_changed: impl Fn(LocationIx) -> bool,
     ) {
         // Loop by index: `schedule_checks` needs `&mut self`, and cloning the list would allocate.
-        for position in 0..self.tracked_writes[namespace].active_writes(key).len() {
-            let write = self.tracked_writes[namespace].active_writes(key)[position];
+        for position in 0..self.tracked_writes[namespace].committed_writes(key).len() {
+            let write = self.tracked_writes[namespace].committed_writes(key)[position];
             let id = TrackedWriteId { namespace, write };
             self.schedule_checks(view, id, |location, _| has_changed(location));
         }
