@@ -526,7 +526,7 @@ warning: the upper tier's TTL of 1m limits the effect of shorter edge TTLs on `p
   |
 4 | cache.edge.ttl = '5s'
   |                  ^^^^
-warning: offered load exceeds capacity: the load on the servers of `db` in IAD is 2.00; the queue grows without bound
+warning: offered load exceeds capacity: the load on the servers of `db` in Washington is 2.00; the queue grows without bound
  --> s.toml:9:15
   |
 9 | concurrency = 1

@@ -182,7 +182,7 @@ fn hedges_must_fit_the_spare_capacity() {
 fn storm_names_its_machines_and_cause() {
     let summary = run(&format!("{STORE}{USERS}"), "--trials 2")["summary"].to_string();
     assert!(
-        summary.contains("storm of retries on the servers of `kv` in IAD"),
+        summary.contains("storm of retries on the servers of Washington"),
         "{summary}"
     );
 }

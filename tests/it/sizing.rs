@@ -214,7 +214,7 @@ fn overloaded_case_is_reported_as_failed() {
                    --maximize throughput";
     let summary = dir.edgelag(command).run().exits(0).unwrapped_stdout();
     assert!(
-        summary.contains("With 110 reads/s, the servers of `kv` in IAD can't keep up"),
+        summary.contains("With 110 reads/s, the servers of Washington can't keep up"),
         "{summary}"
     );
 

@@ -23,7 +23,7 @@ const MIN_UTILIZATION: f64 = 0.995;
 /// Sustained overload on a station or network link.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Overload {
-    /// The resource's display name, such as "the servers of `kv` in FRA".
+    /// The resource's display name, such as "the servers of Frankfurt".
     pub resource: String,
     /// The demand-to-capacity ratio, or `None` if the trials didn't measure it.
     pub demand: Option<f64>,

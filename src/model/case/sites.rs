@@ -182,15 +182,17 @@ impl Case {
     /// Formats a station's name to complete the phrase "the servers of …".
     pub fn station_name(&self, station: StationIx) -> String {
         let station = &self.stations[station];
-        let location = &self.locations[station.at].name;
+        let location = &self.locations[station.at].label;
         let StationOwner::Namespace(namespace, role) = station.owner else {
             return location.clone();
         };
 
-        let namespace = &self.namespaces[namespace].name;
-        match role.tier() {
-            Some(tier) => format!("the {} cache of `{namespace}` in {location}", tier.name()),
-            None => format!("`{namespace}` in {location}"),
+        let namespace = (self.namespaces.len() > 1).then(|| &self.namespaces[namespace].name);
+        match (role.tier().map(Tier::name), namespace) {
+            (Some(tier), Some(name)) => format!("the {tier} cache of `{name}` in {location}"),
+            (Some(tier), None) => format!("the {tier} cache in {location}"),
+            (None, Some(name)) => format!("`{name}` in {location}"),
+            (None, None) => location.clone(),
         }
     }
 

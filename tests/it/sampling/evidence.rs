@@ -233,7 +233,7 @@ fn overloaded_sample_never_passes() {
     assert!(
         overloaded
             .stdout()
-            .contains("FAIL: the servers of IAD can't keep up")
+            .contains("FAIL: the servers of Washington can't keep up")
     );
     dir.edgelag("run s.toml -o out --set site.db.concurrency=200")
         .run()
@@ -253,7 +253,7 @@ fn unreproducible_queue_omits_only_affected_metrics() {
 
     let latency = run("--require read.p99<10s").exits(3).stdout();
     assert!(
-        latency.contains("INCONCLUSIVE: a sample can't reproduce the servers of IAD"),
+        latency.contains("INCONCLUSIVE: a sample can't reproduce the servers of Washington"),
         "{latency}"
     );
     let summary = dir.text("out/summary.csv");

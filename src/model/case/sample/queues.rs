@@ -90,7 +90,7 @@ pub enum QueueModel {
 /// A queue, link, or quota whose behavior sampling can't reproduce.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct UnmodeledQueue {
-    /// The resource's display name, such as "the servers of `kv` in FRA".
+    /// The resource's display name, such as "the servers of Frankfurt".
     pub name: String,
     /// The cause, phrased to follow `name` in a message, such as "with hedged reads".
     pub reason: String,
@@ -518,7 +518,7 @@ impl Case {
         resources
     }
 
-    /// Formats a resource name for messages, such as "the servers of `kv` in FRA".
+    /// Formats a resource name for messages, such as "the servers of Frankfurt".
     pub fn resource_name(&self, resource: Resource) -> String {
         match resource {
             Resource::Servers(station) => format!("the servers of {}", self.station_name(station)),

@@ -260,14 +260,14 @@ fn runaway_queue_stops_trial() {
         .table("limits", "waiting = 1000");
 
     let scenario = load(&text.text());
-    let warning = "offered load exceeds capacity: the load on the servers of FRA is 2.00; the \
+    let warning = "offered load exceeds capacity: the load on the servers of Frankfurt is 2.00; the \
                    queue grows without bound";
     let warnings = scenario.warnings();
     assert!(warnings.contains(&warning.to_owned()), "{warnings:?}");
 
     let results = experiment::run(&scenario.cases, 1, Execution::Partitioned, &|_| true).unwrap();
     let stopped_by = results[0].trials[0].stopped_by.as_deref();
-    assert_eq!(stopped_by, Some("the servers of FRA"));
+    assert_eq!(stopped_by, Some("the servers of Frankfurt"));
 
     // A traffic peak's backlog could still drain, so hitting the queue limit doesn't prove
     // sustained overload. The run returns an error instead.
@@ -278,7 +278,7 @@ fn runaway_queue_stops_trial() {
         panic!("the run was not stopped")
     };
     assert_eq!(overrun.trial, 0);
-    assert!(overrun.to_string().contains("most of them at FRA,"));
+    assert!(overrun.to_string().contains("most of them at Frankfurt,"));
     assert!(overrun.to_string().contains("more than 1000 requests"));
 }
 

@@ -170,7 +170,7 @@ fn load_and_limits_are_checked_at_peak() {
     assert_eq!(
         load(&text).warnings(),
         [
-            "offered load exceeds capacity: the load on the servers of FRA is 1.20 during \
+            "offered load exceeds capacity: the load on the servers of Frankfurt is 1.20 during \
              `peak.sale`; the queue grows as long as this load lasts",
             "system limit violated: `kv` has 100 writes/s; the limit is 90/s (the manual)"
         ]

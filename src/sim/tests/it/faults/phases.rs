@@ -150,7 +150,7 @@ fn warns_about_overload_during_peak() {
     assert_eq!(
         load(BURST).warnings(),
         [
-            "offered load exceeds capacity: the load on the servers of IAD is 2.00 during the peak \
+            "offered load exceeds capacity: the load on the servers of Washington is 2.00 during the peak \
           `sale`; a full queue rejects requests"
         ]
     );
