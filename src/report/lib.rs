@@ -26,11 +26,13 @@ pub use page::{Excerpt, PAGE, PageContent, PageError, THEME, csp_hash, head};
 pub use part::ReportPart;
 pub use summary::live_metrics::live_metrics;
 pub use summary::sample::describe_sample;
+pub use summary::setup::{cache_rules, describe_policy};
 pub use summary::visuals::NARRATIVE;
 pub use summary::visuals::Visuals;
 pub use summary::{
     RunSummary, SetupLine, SummaryTable, TableCell, TableColumn, TableRow, Verbosity, VerdictMark,
 };
+pub use text::format::capitalized;
 pub use text::numbers::{
     amount, exact_time, format_estimate, format_metric_value, interval, limit, with_separators,
 };

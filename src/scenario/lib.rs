@@ -27,7 +27,7 @@ pub use load::{
     AnyOf, CaseInputs, ContentHash, Placements, Scenario, Search, SearchNumber, SearchPoint,
     SearchSeries, SearchValue, Setting, SettingScale, Shortlist, SingleCase, SourceText,
     SystemValue, Topic, Variant, WorkloadPolicy, is_scenario_file, load, load_side_by_side,
-    load_with_policies, merged_toml_with_sources, preset_system_values,
+    load_with_policies, merged_toml_with_sources, preset_system_values, with_assignments,
 };
 pub use presets::{Preset, Provenance, preset_named, presets, suggest_preset};
 pub use resolve::thresholds::parse_selector;

@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { assertIncludes } from "./support/assert.js";
+import { assertIncludes, eventually } from "./support/assert.js";
 import { DESKTOP, PHONE, Tab, collapseSpaces } from "./support/browser.js";
 import { TempDir, fetchLessons } from "./support/edgelag.js";
 import { NIGHTLY } from "./support/tier.js";
@@ -73,8 +73,37 @@ class Student extends Tab {
     await this.page.keyboard.type(String(number));
   }
 
+  /** Moves a slider with the arrow keys, or clicks a button. */
   async choose(control, label) {
-    await this.page.locator("#lesson .control").nth(control).locator(`[value='${label}']`).click();
+    const element = this.page.locator("#lesson .control").nth(control);
+    const slider = element.getByRole("slider");
+    if ((await slider.count()) === 0) {
+      await element.locator(`[value='${label}']`).click();
+      return;
+    }
+
+    await slider.press("Home");
+    const stops = Number(await slider.getAttribute("max"));
+    for (let stop = 0; (await slider.getAttribute("aria-valuetext")) !== label; stop += 1) {
+      assert.ok(stop < stops, `the slider has no stop at ${label}`);
+      await slider.press("ArrowRight");
+    }
+  }
+
+  /** Returns the drawn lanes and the first rate, which both have to follow the controls. */
+  async picture() {
+    await this.waitForRun();
+    return {
+      lanes: await this.first("#after .lanes").innerHTML(),
+      rate: await this.text("#task-thresholds .value"),
+    };
+  }
+
+  async checkOpening({ system }) {
+    const nodes = system.flatMap((chain) => chain.stages).flatMap((stage) => stage.nodes);
+    assert.equal(await this.countVisible("#lesson .system svg"), nodes.length);
+    assert.equal(await this.sees("#lesson .control, #lesson .diagram"), false);
+    await this.assertAccessible();
   }
 
   async predictCorrectly({ prediction, result, question }) {
@@ -137,20 +166,22 @@ class Student extends Tab {
       assert.equal(await this.text("#task-thresholds .value"), valueText(result));
     }
 
+    const before = await this.picture();
+    assert.equal(await this.sees("#after .callout.anomaly"), true);
+
     for (const [index, { solution }] of controls.entries()) await this.choose(index, solution);
-    await this.waitForRun();
+    const after = await this.picture();
+    assert.notEqual(after.lanes, before.lanes);
+    assert.notEqual(after.rate, before.rate);
+    assert.equal(await this.sees("#after .callout.ok"), true);
+    assert.equal(await this.first("#before .lanes").innerHTML(), before.lanes);
+    assert.equal(await this.text("#after .axis"), await this.text("#before .axis"));
+
     assert.equal(await this.text("#task-status"), "Task solved ✓");
     assert.equal(await this.sees(UNMET_THRESHOLD), false);
     assert.equal(await this.sees("[data-part=summary]"), true);
-    if (lesson.moments) {
-      // These lessons' solutions eliminate stale reads. The others only reduce the rate.
-      const isPrevented = [5, 6, 12].includes(lessonNumber(lesson));
-      assert.match(await this.text("#fixed .sub"), isPrevented ? /: 0 of [1-9]/ : /reads stale/);
-      assert.match(
-        await this.text("#fixed .caption"),
-        /^The same (read is now (fresh|correct)|update now counts)/,
-      );
-    }
+    assert.doesNotMatch(await this.text("[data-part=summary]"), /This setup violates (?!no )/);
+    await this.assertAccessible();
 
     // Solving the task must not change the answer, which is based on the original settings.
     assert.equal(await this.text("#lesson-result b"), result.yes_or_no ?? valueText(result));
@@ -159,6 +190,7 @@ class Student extends Tab {
 
   async complete(lesson) {
     await this.waitForText("#lesson h1", lesson.title);
+    await this.checkOpening(lesson);
     await this.predictCorrectly(lesson);
     await this.checkResult(lesson);
     await this.checkMap(lesson);
@@ -190,6 +222,38 @@ for (const screen of [DESKTOP, PHONE]) {
     student.assertEmptyConsole();
   });
 }
+
+test("a finger drags the slider, and the interval narrows on the way", async (t) => {
+  const student = await Student.blank(t, PHONE, { hasTouch: true });
+  const { page } = student;
+  const server = await new TempDir().serve(t);
+  await student.load(`${server}#13-how-sure`);
+  await student.first("#prediction input").tap();
+  await student.first("#prediction button").tap();
+  await student.first("[data-part=task][data-ready]").waitFor();
+
+  const slider = page.getByRole("slider");
+  await slider.scrollIntoViewIfNeeded();
+  const box = await slider.boundingBox();
+  const session = await page.context().newCDPSession(page);
+
+  const widths = [];
+  for (let stop = 0; stop <= 4; stop += 1) {
+    const point = { x: box.x + 8 + (stop * (box.width - 16)) / 4, y: box.y + box.height / 2 };
+    const type = stop === 0 ? "touchStart" : "touchMove";
+    await session.send("Input.dispatchTouchEvent", { type, touchPoints: [point] });
+    await eventually(async () => assert.equal(await slider.inputValue(), String(stop)));
+    widths.push((await student.first("#after .track .outdated").boundingBox()).width);
+  }
+
+  // The upper bound is 1 − 0.05^(1/n) after n changes.
+  const bound = (changes) => 1 - 0.05 ** (1 / changes);
+  for (const [stop, changes] of [60, 120, 240, 360, 600].entries()) {
+    const expected = (widths[0] * bound(changes)) / bound(60);
+    assert.ok(Math.abs(widths[stop] - expected) < 1, `${changes}: ${widths}`);
+  }
+  student.assertEmptyConsole();
+});
 
 test("flags wrong predictions and solutions", async (t) => {
   const student = await Student.blank(t, DESKTOP);
@@ -256,19 +320,19 @@ test("presentation mode shows one part at a time", async (t) => {
   await page.keyboard.press("PageDown");
   await assertVisibleParts("finding");
   await page.keyboard.press("PageDown");
-  await presenter.first(".world").waitFor();
-  await assertVisibleParts("world");
-  await page.keyboard.press("ArrowRight");
   await assertVisibleParts("task");
 
   // A presenter can advance to the summary without solving the task.
   await page.keyboard.press("ArrowRight");
+  await presenter.first(".world").waitFor();
+  await assertVisibleParts("world");
+  await page.keyboard.press("PageDown");
   await assertVisibleParts("summary");
   await page.keyboard.press("PageUp");
   await page.waitForURL(/#01-what-a-ttl-costs&present=6$/);
 
   await page.keyboard.press("Escape");
-  await assertVisibleParts("top", "story", "question", "result", "finding", "world", "task");
+  await assertVisibleParts("top", "story", "question", "result", "finding", "task", "world");
   await page.waitForURL(/#01-what-a-ttl-costs$/);
   presenter.assertEmptyConsole();
 });

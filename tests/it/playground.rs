@@ -44,12 +44,13 @@ impl Server {
     }
 
     /// Sends a request without waiting for the response. Dropping the stream abandons the request.
+    /// HTTP/1.0 keeps the response free of chunk headers.
     fn send(&self, request: &Value) -> TcpStream {
         let body = request.to_string();
         let mut stream = TcpStream::connect(&self.address).unwrap();
         write!(
             stream,
-            "POST /answer HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n\
+            "POST /answer HTTP/1.0\r\nHost: localhost\r\nContent-Type: application/json\r\n\
              Content-Length: {}\r\nConnection: close\r\n\r\n{body}",
             body.len()
         )
@@ -174,6 +175,7 @@ fn recording_stops_at_memory_limit() {
 
 /// Runs `request` in process on the native engine and returns the response.
 pub(crate) fn native_response(request: &Value) -> Value {
-    let response = edgelag_teach::playground::handle_request(request.to_string().as_bytes());
+    let response =
+        edgelag_teach::playground::handle_request(request.to_string().as_bytes(), &|| ());
     serde_json::from_slice(&response).expect("answers are JSON")
 }

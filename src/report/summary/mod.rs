@@ -17,7 +17,7 @@ mod names;
 mod outages;
 mod rows;
 pub(crate) mod sample;
-mod setup;
+pub(crate) mod setup;
 mod table;
 mod tables;
 mod terminal;

@@ -87,8 +87,12 @@ pub(super) fn setup_lines(run: &DecidedRun) -> Vec<SetupLine> {
 
     let mut lines = Vec::new();
     for (label, texts) in sections {
-        let texts = texts.into_iter().filter(|text| !text.is_empty());
-        lines.extend(texts.map(|text| SetupLine::new(label, text)));
+        // A fault that is named `fault` needs no name after its label.
+        let repeated = format!("{}: ", label.to_lowercase());
+        for text in texts.iter().filter(|text| !text.is_empty()) {
+            let text = text.strip_prefix(&repeated).unwrap_or(text);
+            lines.push(SetupLine::new(label, text.to_owned()));
+        }
     }
     lines
 }
@@ -221,7 +225,7 @@ fn systems(run: &DecidedRun) -> Vec<String> {
 const STORED_IN: &str = "stored in";
 
 /// Describes the replication policy and its leader's location, for example `primary in Singapore`.
-pub(super) fn describe_policy(case: &Case, namespace: &Namespace) -> String {
+pub fn describe_policy(case: &Case, namespace: &Namespace) -> String {
     let policy = policy_label(namespace);
     let Some(location) = leader_city(case, namespace) else {
         return policy;
@@ -300,7 +304,8 @@ fn describe_cache(tier: Tier, spec: &TierSpec) -> String {
     }
 }
 
-pub(super) fn cache_rules(spec: &TierSpec) -> String {
+/// Describes when a cache tier's entries expire, for example `TTL 10 s, purges`.
+pub fn cache_rules(spec: &TierSpec) -> String {
     let time = |span: Duration| exact_time(span.as_secs_f64());
 
     let mut rules = Vec::new();

@@ -182,6 +182,26 @@ pub fn load_with_policies(
     resolve_cases(&scenarios, settings, policies)
 }
 
+/// Returns the scenario in `text` with the `--set` `assignments` written into it. Presets and parent
+/// files stay references, but comments and layout are lost.
+///
+/// # Errors
+/// Fails if the text or an assignment doesn't parse, or an assignment has no target.
+pub fn with_assignments(
+    name: &str,
+    text: &str,
+    assignments: &[String],
+) -> Result<String, LoadError> {
+    let mut document = Document::parse(name, text)?;
+    let settings: Vec<Setting> = assignments.iter().map(Setting::from_set).collect();
+    let flags = settings::Flags::parse(&settings, &mut document)?;
+
+    match flags.set.apply(document.root_mut()) {
+        Ok(()) => Ok(document.to_toml()),
+        Err(error) => Err(document.load_error(error)),
+    }
+}
+
 /// An unparsed scenario file.
 #[derive(Clone, Copy)]
 pub struct SourceText<'a> {

@@ -8,9 +8,10 @@ pub(crate) mod execution;
 pub mod inspect;
 pub(crate) mod live;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use edgelag_base::{GarbageCollection, KeyId, NamespaceIx, Time};
+use edgelag_base::{GarbageCollection, KeyId, NamespaceIx, Time, Version};
 use edgelag_model::case::Case;
 use edgelag_model::price::CostItem;
 
@@ -22,7 +23,7 @@ use crate::partitioned;
 use crate::run::execution::Execution;
 use crate::session::history::History;
 use crate::session::recorder::Recorder;
-use crate::trace::{KeyTrace, Tracer};
+use crate::trace::{KeyTrace, StepKind, Tracer};
 use crate::trial::error::TrialError;
 use crate::trial::{OnProgress, OpScope, Trial};
 use crate::world::World;
@@ -212,6 +213,9 @@ pub struct TracedKey {
     pub trace: KeyTrace,
     /// The trial's faults, sorted by start time.
     pub faults: Vec<FaultPeriod>,
+    /// For each version that a replica stored, how many writes it includes from each replica. Empty
+    /// unless the replicas merge concurrent writes.
+    pub version_vectors: BTreeMap<Version, Vec<u32>>,
 }
 
 /// Runs a trial sequentially and traces every event for `key`. Skips reads of other keys when they
@@ -277,9 +281,21 @@ impl TracedKey {
         let mut history = world.take_history();
         history.retain_key(namespace, key);
 
+        let trace = take_trace(&mut world);
+        let replicas = &world.groups[namespace].for_key(key).replicas;
+        let mut version_vectors = BTreeMap::new();
+        for step in &trace.steps {
+            if let StepKind::Applied { stored_version, .. } = step.kind
+                && let vector @ [_, ..] = replicas.version_vector(stored_version)
+            {
+                version_vectors.insert(stored_version, vector.to_vec());
+            }
+        }
+
         TracedKey {
             history,
-            trace: take_trace(&mut world),
+            trace,
+            version_vectors,
             faults: world
                 .context
                 .faults

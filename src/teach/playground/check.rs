@@ -4,7 +4,7 @@ use serde::Serialize;
 
 use edgelag_model::case::Case;
 use edgelag_scenario::Scenario;
-use edgelag_scenario::text::{Diagnostic, SourceMap};
+use edgelag_scenario::text::{Diagnostic, Document, SourceMap};
 
 use crate::playground::builder::{Control, controls};
 use crate::playground::scenario_text::ScenarioText;
@@ -21,6 +21,8 @@ pub(crate) enum CheckResult {
 #[derive(Debug, Serialize)]
 pub(crate) struct Overview {
     title: String,
+    /// The question that the scenario's header comment asks.
+    question: Option<String>,
     /// Expected simulated operations per trial, summed over all cases.
     operations: f64,
     controls: Vec<Control>,
@@ -57,6 +59,9 @@ impl Overview {
         let cases = &scenario.cases;
         Overview {
             title: scenario.title.clone(),
+            question: Document::parse("", text)
+                .ok()
+                .and_then(|document| document.question()),
             operations: cases.iter().map(Case::simulated_operations).sum(),
             controls: controls(scenario, text),
         }

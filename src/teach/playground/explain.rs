@@ -13,9 +13,9 @@ use edgelag_model::replication::CustomPolicies;
 use edgelag_sim::{record_trial, trace_key};
 
 use crate::playground::error::RequestError;
-use crate::playground::lessons::lessons;
+use crate::playground::lessons::{Lesson, lessons};
 use crate::playground::scenario_text::ScenarioText;
-use crate::recording::{Recording, RecordingSelector, record};
+use crate::recording::{Recording, record};
 
 /// A request to explain one stale read from the replay.
 #[derive(Debug, Deserialize)]
@@ -50,29 +50,15 @@ pub(super) struct ExplainedRead {
 /// Records trial 0 for the replay. If there are several cases, uses the first one that has a read
 /// to highlight.
 ///
-/// For a lesson, the replay highlights the read that the lesson text discusses, and keeps the same
-/// key and time window even if the student changes the settings.
+/// For a lesson, the replay highlights the read that the lesson text discusses.
 ///
 /// # Errors
 /// Fails if the scenario is invalid or no case yields a recording.
 pub(super) fn record_replay(scenario: &ScenarioText) -> Result<Recording, RequestError> {
-    let selector = match lessons().iter().find(|lesson| lesson.name == scenario.name) {
-        Some(lesson) if lesson.scenario == scenario.text => lesson.selector(),
-        Some(lesson) => lesson.pinned_selector()?,
-        None => RecordingSelector::default(),
-    };
+    let mut lessons = lessons().iter();
+    let lesson = lessons.find(|lesson| lesson.scenario == scenario.text);
+    let selector = lesson.map_or_default(Lesson::selector);
     let cases = scenario.load()?.cases;
-
-    // The lesson's key may not exist, because a shared link can attach a lesson's name to any
-    // scenario.
-    if let Some((namespace, key)) = selector.key
-        && !cases.iter().all(|case| {
-            case.namespace_indices().any(|index| index == namespace)
-                && (key.0 as usize) < case.namespaces[namespace].catalog.count()
-        })
-    {
-        return Err(RequestError::UnknownRead);
-    }
 
     let mut last_error = RequestError::NoStaleRead;
     for case in &cases {

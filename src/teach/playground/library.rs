@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-use super::lessons::{Lesson, lessons};
+use super::lessons::{Chain, Lesson, chains, lessons};
 use edgelag_scenario::presets;
 use edgelag_scenario::text::Document;
 
@@ -12,10 +12,18 @@ use edgelag_scenario::text::Document;
 pub struct Library {
     /// The builder's default scenario, as TOML.
     start: &'static str,
-    lessons: &'static [Lesson],
+    lessons: Vec<LessonEntry>,
     examples: Vec<Entry>,
     /// Each preset's `[name, description]`, for editor autocompletion.
     presets: Vec<[&'static str; 2]>,
+}
+
+/// A lesson, with the system that its page opens with.
+#[derive(Debug, Serialize)]
+struct LessonEntry {
+    #[serde(flatten)]
+    lesson: &'static Lesson,
+    system: Vec<Chain>,
 }
 
 /// An example scenario.
@@ -46,7 +54,13 @@ const EXAMPLES: &[(&str, &str)] = scenario_files!(
 pub fn library() -> Library {
     Library {
         start: super::builder::DEFAULT_SCENARIO,
-        lessons: lessons(),
+        lessons: lessons()
+            .iter()
+            .map(|lesson| LessonEntry {
+                lesson,
+                system: chains(&lesson.case()),
+            })
+            .collect(),
         examples: entries(EXAMPLES),
         presets: presets()
             .iter()

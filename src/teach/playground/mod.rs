@@ -7,8 +7,10 @@ mod builder;
 mod check;
 mod error;
 mod explain;
+mod fixes;
 mod lessons;
 mod library;
+mod progress;
 mod reads;
 mod run;
 mod scenario_text;
@@ -25,6 +27,7 @@ pub use lessons::{
     ResultTransform, lessons, theory_rows,
 };
 pub use library::{Library, library};
+use progress::Progress;
 pub(crate) use scenario_text::ScenarioText;
 
 /// A request from the browser, tagged by its `request` field.
@@ -39,6 +42,8 @@ enum Request {
     Solve(builder::SolveRequest),
     /// Runs a scenario.
     Run(run::RunRequest),
+    /// Tests the fixes that `edgelag why` suggests.
+    Fixes(ScenarioText),
     /// Records one key's events for the animated replay.
     Record(ScenarioText),
     /// Simulates reads for the "Catch the old value" game.
@@ -53,17 +58,19 @@ enum Request {
 
 /// Handles a JSON request and returns the JSON response. Errors are reported in a `failure` field.
 ///
-/// To cancel a request, the caller must terminate the process or web worker that runs it.
-pub fn handle_request(request: &[u8]) -> Vec<u8> {
-    dispatch(request).unwrap_or_else(|error| error_response(&error))
+/// A run or a search calls `on_percent` once for each percent of its progress, from any thread, and
+/// may finish early. To cancel a request, terminate the process or web worker that runs it.
+pub fn handle_request(request: &[u8], on_percent: &(dyn Fn() + Sync)) -> Vec<u8> {
+    dispatch(request, &Progress::new(on_percent)).unwrap_or_else(|error| error_response(&error))
 }
 
-fn dispatch(request: &[u8]) -> Result<Vec<u8>, RequestError> {
+fn dispatch(request: &[u8], progress: &Progress) -> Result<Vec<u8>, RequestError> {
     let response = match serde_json::from_slice(request)? {
         Request::Check(scenario) => to_json(&check::check(&scenario)),
         Request::Change(change) => to_json(&builder::apply_change(&change)?),
-        Request::Solve(request) => to_json(&builder::solve(&request)?),
-        Request::Run(request) => to_json(&run::run(&request)?),
+        Request::Solve(request) => to_json(&builder::solve(&request, progress)?),
+        Request::Run(request) => to_json(&run::run(&request, progress)?),
+        Request::Fixes(scenario) => to_json(&fixes::test_fixes(&scenario, progress)?),
         Request::Record(scenario) => to_json(&explain::record_replay(&scenario)?),
         Request::Reads(request) => to_json(&reads::simulate(request)?),
         Request::Explain(read) => to_json(&explain::explain(&read)?),
@@ -91,7 +98,7 @@ pub fn memory_limit(request: &[u8]) -> Option<Bytes> {
     let scenario = match serde_json::from_slice(request).ok()? {
         Request::Solve(request) => request.scenario,
         Request::Run(request) => request.scenario,
-        Request::Record(scenario) => scenario,
+        Request::Fixes(scenario) | Request::Record(scenario) => scenario,
         Request::Explain(read) => read.scenario,
         Request::Check(_)
         | Request::Change(_)

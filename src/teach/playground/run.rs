@@ -9,6 +9,7 @@ use edgelag_report::{Excerpt, Verbosity, Visuals};
 
 use super::builder;
 use super::error::RequestError;
+use super::progress::Progress;
 use super::scenario_text::ScenarioText;
 
 #[derive(Debug, Deserialize)]
@@ -41,8 +42,8 @@ pub(super) struct RunResults {
 ///
 /// # Errors
 /// Fails if the scenario is invalid or a trial exceeds its limits.
-pub(super) fn run(request: &RunRequest) -> Result<RunResults, RequestError> {
-    let results = edgelag_api::run(&request.scenario.text, &request.options())?;
+pub(super) fn run(request: &RunRequest, progress: &Progress) -> Result<RunResults, RequestError> {
+    let results = edgelag_api::run(&request.scenario.text, &request.options(progress))?;
 
     let mut files = BTreeMap::new();
     for name in &request.files {
@@ -77,8 +78,8 @@ pub(super) fn run(request: &RunRequest) -> Result<RunResults, RequestError> {
 }
 
 impl RunRequest {
-    fn options(&self) -> Options<'_> {
-        let mut options = self.scenario.options();
+    fn options<'a>(&'a self, progress: &'a Progress) -> Options<'a> {
+        let mut options = self.scenario.options(progress);
         if let Some(trials) = self.trials {
             options = options.trials(trials);
         }

@@ -9,6 +9,8 @@ use edgelag_base::SourceFile;
 use edgelag_scenario::Scenario;
 use edgelag_scenario::text::LoadError;
 
+use super::progress::Progress;
+
 /// A scenario bundled with its input files, which are the only files that the engine can read.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct ScenarioText {
@@ -32,9 +34,12 @@ impl ScenarioText {
         edgelag_scenario::load(&self.file_name(), self.text.as_bytes(), &[], &open)
     }
 
-    /// Returns run options with the scenario's name and input files.
-    pub(crate) fn options(&self) -> Options<'_> {
-        let mut options = Options::new().name(&self.name);
+    /// Returns run options with the scenario's name and input files, which report to `progress`.
+    pub(super) fn options<'a>(&'a self, progress: &'a Progress) -> Options<'a> {
+        let mut options = Options::new().name(&self.name).on_progress(|fraction| {
+            progress.advance_to(fraction);
+            true
+        });
         for (name, text) in &self.inputs {
             options = options.file(name, text.as_str());
         }

@@ -6,7 +6,7 @@
 use itertools::Itertools;
 
 use edgelag_base::{Duration, KeyId, LocationIx, NamespaceIx, Time};
-use edgelag_explain::{ReadSelector, pick_typical};
+use edgelag_explain::pick_typical;
 use edgelag_sim::{FailedFlow, History, Record};
 
 use super::period::Period;
@@ -26,15 +26,6 @@ pub(super) struct Highlight {
 pub(super) struct FeaturedRead {
     pub(super) location: LocationIx,
     pub(super) started_at: Time,
-}
-
-impl FeaturedRead {
-    pub(super) fn from_selector(selector: ReadSelector) -> Option<FeaturedRead> {
-        Some(FeaturedRead {
-            location: selector.location?,
-            started_at: selector.at?,
-        })
-    }
 }
 
 impl Highlight {

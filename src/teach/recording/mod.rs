@@ -28,7 +28,7 @@ use edgelag_sim::{
     History, StepKind, TraceStep, TracedKey, TrialError, record_trial, trace_key, trace_key_until,
 };
 
-use highlight::{FeaturedRead, Highlight};
+use highlight::Highlight;
 use period::Period;
 
 /// The maximum number of trace steps per recording. Longer recordings are truncated.
@@ -85,8 +85,8 @@ pub struct RecordingSelector {
     pub key: Option<(NamespaceIx, KeyId)>,
     /// The start and end times. Defaults to a window around a representative stale read of the key.
     pub period: Option<(Time, Time)>,
-    /// Overrides the featured read, using the same matching rules as `edgelag why`. If `key` and
-    /// `period` are both set, the read's location and start time must match exactly.
+    /// Overrides the featured read, using the same matching rules as `edgelag why`. Ignored if
+    /// `key` and `period` are both set.
     pub read: Option<ReadSelector>,
 }
 
@@ -150,7 +150,7 @@ fn select_highlight(
             namespace,
             key,
             period,
-            read: selector.read.and_then(FeaturedRead::from_selector),
+            read: None,
         });
     }
 

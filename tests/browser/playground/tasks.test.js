@@ -26,10 +26,11 @@ test("finds the longest TTL that meets an SLO", async (t) => {
   // Staleness is bounded by the TTL plus the worst-case network delay, which is under 2 s.
   assert.match(await playground.control("Cache TTL").inputValue(), /^1[89](\.\d+)?s$/);
   assertIncludes(await playground.tile("Max staleness"), "✓");
+  assert.match(await playground.text("#solution"), /^Longest TTL.* 1[89](\.\d+)? s/);
   playground.assertQuiet();
 });
 
-test("finds the machine count for peak load", NIGHTLY, async (t) => {
+test("a search for machines can be canceled and started again", async (t) => {
   const playground = await build(t, {
     Replicas: "Frankfurt",
     Keys: "10000",
@@ -40,7 +41,26 @@ test("finds the machine count for peak load", NIGHTLY, async (t) => {
     SLO: "Utilization",
   });
   assertIncludes(await playground.tile("Utilization"), "✗");
+  // These are names that only the scenario file has.
+  assert.doesNotMatch(await playground.text("#results"), /\b(kv|users|IAD|rush)\b/);
+
+  // Click in the page, since the search could end while Playwright waits for a stable button.
+  await playground.control("Find the fewest machines").evaluate((control) => {
+    const observer = new MutationObserver(() => {
+      if (!document.querySelector("#state progress[value]")) return;
+      observer.disconnect();
+      document.getElementById("cancel").click();
+    });
+    observer.observe(document.getElementById("state"), { subtree: true, attributes: true });
+    control.querySelector("button").click();
+  });
+  await playground.waitForRun();
+  assert.equal(await playground.control("Machines per replica").inputValue(), "");
+  assert.equal(await playground.text("#solution"), "");
+
   await playground.solve("Find the fewest machines");
+  assert.match(await playground.text("#solution"), /^You need 4 machines/);
+  await playground.assertAccessible();
 
   // The offered load is 3 × 105 requests/s × 18 ms / 2 = 2.8 machines, so utilization is 95% with
   // three machines and 71% with four.
@@ -63,6 +83,32 @@ test("multi-primary trades errors for stale reads, and the tiles stay in place",
   for (const errors of ["Read errors", "Write errors"])
     assert.match(await playground.tile(errors), /(never|\b0) was 2\d% · better/);
   assert.match(await playground.tile("Stale reads"), /\d% was never · worse/);
+});
+
+test("three clicks fix the theme example", NIGHTLY, async (t) => {
+  const playground = await Playground.open(t);
+  await playground.goTo("user-preferences");
+  assertIncludes(await playground.text("#question"), "the old theme");
+
+  await playground.first("#find-fixes").click();
+  await playground.first("#fixes :text('Durable Objects')").click();
+  await playground.first("#run").click();
+  await playground.first("html:is([data-state=provisional], [data-state=finished])").waitFor();
+  assert.match(await playground.tile("Failed flows"), /(never|\b0) was 4\d% · better/);
+  assertIncludes(await playground.text("#question"), "the old theme");
+  playground.assertQuiet();
+});
+
+test("a fix is a button that the Back button undoes", async (t) => {
+  const playground = await build(t, { "Cache TTL": "10s" });
+  await playground.first("#find-fixes").click();
+  await playground.first("#fixes :text('Purge on each write')").click();
+  await playground.waitForRun();
+  assertIncludes(await playground.tile("Stale reads"), "better");
+
+  await playground.page.goBack();
+  await playground.waitForText("#controls [data-label='Purge on write'] :checked", "Off");
+  playground.assertQuiet();
 });
 
 test("switching presets fixes the theme example", async (t) => {

@@ -5,6 +5,7 @@ import { existsSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { after } from "node:test";
 
+import axe from "axe-core";
 import { chromium } from "playwright-core";
 
 import { TIMEOUT_MS, eventually } from "./assert.js";
@@ -117,6 +118,17 @@ export class Tab {
       (element) => element.scrollWidth - element.clientWidth,
     );
     assert.ok(overflow <= 0, `${selector} scrolls sideways by ${overflow} px`);
+  }
+
+  /** Fails if axe-core finds a serious or critical problem in what the page shows now. */
+  async assertAccessible() {
+    if (await this.page.evaluate("typeof axe === 'undefined'"))
+      await this.page.evaluate(axe.source);
+    const { violations } = await this.page.evaluate("axe.run({ preload: false })");
+
+    const serious = violations.filter(({ impact }) => ["serious", "critical"].includes(impact));
+    const problems = serious.flatMap(({ id, nodes }) => nodes.map(({ html }) => `${id}: ${html}`));
+    assert.deepEqual(problems, []);
   }
 
   assertEmptyConsole() {

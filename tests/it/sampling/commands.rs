@@ -108,7 +108,8 @@ fn serve_suggests_no_traffic_for_oversized_workload() {
 }
 
 fn call_playground(request: &Value) -> Value {
-    let response = edgelag_teach::playground::handle_request(request.to_string().as_bytes());
+    let response =
+        edgelag_teach::playground::handle_request(request.to_string().as_bytes(), &|| ());
     serde_json::from_slice(&response).expect("answers are JSON")
 }
 

@@ -30,21 +30,24 @@ class ServerEngine {
     this.stop();
   }
 
-  /** Queues a request. Resolves to the response, or null if `stop` cancels it. */
-  ask(request) {
+  /**
+   * Queues a request. Resolves to the response, or null if `stop` cancels it. A run or a search calls
+   * `onPercent()` once for each percent of its progress.
+   */
+  ask(request, onPercent = null) {
     const { signal } = this.controller;
-    const response = this.last.then(() => this.send(request, signal));
+    const response = this.last.then(() => this.send(request, signal, onPercent));
     this.last = response;
     return response;
   }
 
-  async send(request, signal) {
+  async send(request, signal, onPercent) {
     try {
       const body = JSON.stringify({ ...request, inputs: this.inputs });
       const headers = { "Content-Type": "application/json" };
       const response = await fetch("answer", { method: "POST", headers, body, signal });
       if (!response.ok) return { failure: (await response.text()).trim() };
-      return await response.json();
+      return await readEngineOutput(response.body, onPercent);
     } catch (error) {
       if (signal.aborted) return null;
       return { failure: `edgelag is not responding; restart \`edgelag play\` (${error.message})` };
@@ -59,12 +62,24 @@ class ServerEngine {
   }
 }
 
+/** Parses a response as it arrives. Each leading space stands for one percent of progress. */
+async function readEngineOutput(body, onPercent) {
+  const reader = body.pipeThrough(new TextDecoderStream()).getReader();
+  let json = "";
+  for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {
+    const text = json ? chunk.value : chunk.value.trimStart();
+    for (let spaces = chunk.value.length - text.length; spaces > 0; spaces -= 1) onPercent?.();
+    json += text;
+  }
+  return JSON.parse(json);
+}
+
 /** Runs the WebAssembly engine in a web worker. */
 class WorkerEngine {
   constructor(parts) {
     this.parts = parts;
-    /** Promise resolvers for pending requests, oldest first. */
-    this.resolvers = [];
+    /** The `resolve` and `onPercent` callbacks of the pending requests, oldest first. */
+    this.pending = [];
     this.start();
   }
 
@@ -75,8 +90,13 @@ class WorkerEngine {
     URL.revokeObjectURL(url);
 
     this.worker.onmessage = ({ data }) => {
+      if (data === null) {
+        this.pending[0]?.onPercent?.();
+        return;
+      }
+
       const response = JSON.parse(data);
-      this.resolvers.shift()?.(response);
+      this.pending.shift()?.resolve(response);
 
       // A panic can leave the engine's memory corrupt, so restart the worker.
       if (response.fatal) this.stop();
@@ -84,18 +104,18 @@ class WorkerEngine {
     this.worker.postMessage(this.parts);
   }
 
-  /** Queues a request. Resolves to the response, or null if `stop` cancels it. */
-  ask(request) {
+  /** Queues a request, like `ServerEngine.ask`. */
+  ask(request, onPercent = null) {
     this.worker.postMessage(request);
     return new Promise((resolve) => {
-      this.resolvers.push(resolve);
+      this.pending.push({ resolve, onPercent });
     });
   }
 
   /** Cancels all pending requests by restarting the worker. */
   stop() {
     this.worker.terminate();
-    for (const resolve of this.resolvers.splice(0)) resolve(null);
+    for (const { resolve } of this.pending.splice(0)) resolve(null);
     this.start();
   }
 }

@@ -1,5 +1,6 @@
 // Runs the engine off the main thread. The first message carries the WebAssembly module and the
-// page's input files. Every later message is a request.
+// page's input files. Every later message is a request. The worker posts `null` for each percent of
+// progress, and then the response.
 
 let engine = null;
 let inputs = {};
@@ -21,7 +22,9 @@ function handleRequest(request) {
 onmessage = ({ data }) => {
   try {
     if (data.module) {
-      engine = new WebAssembly.Instance(data.module, {});
+      engine = new WebAssembly.Instance(data.module, {
+        page: { percent: () => postMessage(null) },
+      });
       inputs = data.inputs;
     } else {
       postMessage(handleRequest(data));

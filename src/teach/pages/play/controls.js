@@ -1,14 +1,16 @@
 // Renders form controls for lessons and the scenario builder (src/teach/playground/builder/).
 //
-// Every control has a `label` and a `kind`. The "radio", "checkbox", and "select" kinds have
-// `choices`, "text" has a `value`, and "solve" is a button. When set, `disabled` is a message that
-// explains why the control is unavailable.
+// Every control has a `label` and a `kind`. The "radio", "checkbox", "select", and "slider" kinds
+// have `choices`, "text" has a `value`, and "solve" is a button. When set, `disabled` is a message
+// that explains why the control is unavailable.
 
 import { h } from "../common/dom.js";
 
 /** Renders a control. `onChoose` receives the selected choice's label or the entered text. */
 export function controlElement(control, onChoose) {
   const { label, kind, disabled } = control;
+  if (kind === "slider") return choiceSlider(control, onChoose);
+
   const attributes = {
     class: `control ${kind}`,
     "data-label": label,
@@ -24,6 +26,30 @@ export function controlElement(control, onChoose) {
 
   const buttons = control.choices.map((choice) => choiceButton(control, choice));
   return h("fieldset", attributes, h("legend", {}, label), buttons);
+}
+
+/** Renders a slider with a stop for each choice. It reports each stop that a drag passes. */
+function choiceSlider({ label, choices }, onChoose) {
+  const input = h("input", {
+    type: "range",
+    "aria-label": label,
+    max: choices.length - 1,
+    value: choices.findIndex((choice) => choice.is_selected),
+    oninput: () => onChoose(showChoice()),
+  });
+  const value = h("b", { "aria-hidden": "true" });
+
+  function showChoice() {
+    const choice = choices[input.valueAsNumber].label;
+    value.textContent = choice;
+    input.ariaValueText = choice;
+    return choice;
+  }
+
+  showChoice();
+  const ends = [choices[0], choices.at(-1)].map((end) => h("small", {}, end.label));
+  const attributes = { class: "control slider", "data-label": label };
+  return h("div", attributes, h("span", {}, label), value, input, ends);
 }
 
 function textBox({ value, placeholder, disabled }) {

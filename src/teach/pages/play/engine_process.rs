@@ -7,14 +7,20 @@
 //! The server spawns its own binary with `play --answer`, writes a length-prefixed request to the
 //! child's stdin, and reads the response from its stdout. Stdin stays open, so EOF tells the child
 //! that the server has exited.
+//!
+//! Before the response, the child writes one space for each percent of progress. JSON ignores them,
+//! so the server passes them on to the page as they come.
 
-use std::io::{self, Read, Write};
+use std::io::{self, BufRead, BufReader, Read, Write};
 use std::path::PathBuf;
 use std::process::{self, Child, Command, ExitCode, Stdio};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::Duration;
 use std::{env, thread};
+
+use hyper::body::Bytes;
+use tokio::sync::mpsc::UnboundedSender;
 
 use edgelag_cli::failure::CliError;
 use edgelag_cli::{allocated, print_bytes};
@@ -28,6 +34,9 @@ const POLL_INTERVAL: Duration = Duration::from_millis(10);
 const STACK_BYTES: usize = 8 << 20;
 /// The child's exit code when it exceeds the memory limit. No other command uses this code.
 const OOM_EXIT_CODE: i32 = 99;
+
+/// Stands for one percent of progress.
+const PERCENT: &[u8] = b" ";
 
 /// A failure to get a response from the engine process.
 #[derive(Debug, thiserror::Error)]
@@ -47,13 +56,13 @@ pub(super) enum EngineError {
 }
 
 /// Runs `request` in a new child process and returns the response once the child has exited.
-/// Cancels the request if `is_client_waiting` returns false.
+/// Sends its progress to `client`, and cancels it if that channel closes.
 pub(super) fn run_request(
     request: &[u8],
-    is_client_waiting: impl Fn() -> bool,
+    client: &UnboundedSender<Bytes>,
 ) -> Result<Vec<u8>, EngineError> {
     // The client may have given up while the request was queued.
-    if !is_client_waiting() {
+    if client.is_closed() {
         return Err(EngineError::Abandoned);
     }
 
@@ -62,7 +71,7 @@ pub(super) fn run_request(
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
         .spawn()?;
-    let output = communicate(&mut child, request, is_client_waiting);
+    let output = communicate(&mut child, request, client);
     if output.is_err() {
         // Ignore errors, since the child may have already exited.
         let _ = child.kill();
@@ -92,19 +101,18 @@ fn self_exe() -> io::Result<PathBuf> {
 fn communicate(
     child: &mut Child,
     request: &[u8],
-    is_client_waiting: impl Fn() -> bool,
+    client: &UnboundedSender<Bytes>,
 ) -> Result<Vec<u8>, EngineError> {
     let stdin = child.stdin.as_mut().expect("it is a pipe");
     stdin.write_all(&(request.len() as u64).to_le_bytes())?;
     stdin.write_all(request)?;
 
-    let mut stdout = child.stdout.take().expect("it is a pipe");
+    let stdout = child.stdout.take().expect("it is a pipe");
     let (sender, receiver) = mpsc::channel();
+    let progress = client.clone();
     thread::Builder::new().spawn(move || {
-        let mut response = Vec::new();
-        let result = stdout.read_to_end(&mut response).map(|_| response);
         // The receiver is gone if the request was canceled or timed out.
-        let _ = sender.send(result);
+        let _ = sender.send(read_response(stdout, &progress));
     })?;
 
     let mut elapsed = Duration::ZERO;
@@ -112,13 +120,27 @@ fn communicate(
         match receiver.recv_timeout(POLL_INTERVAL) {
             Ok(response) => return Ok(response?),
             Err(RecvTimeoutError::Disconnected) => return Err(EngineError::Crashed),
-            Err(RecvTimeoutError::Timeout) if !is_client_waiting() => {
+            Err(RecvTimeoutError::Timeout) if client.is_closed() => {
                 return Err(EngineError::Abandoned);
             }
             Err(RecvTimeoutError::Timeout) => elapsed += POLL_INTERVAL,
         }
     }
     Err(EngineError::TooSlow)
+}
+
+/// Passes the child's progress on to `client`, and returns the rest of its output.
+fn read_response(stdout: impl Read, client: &UnboundedSender<Bytes>) -> io::Result<Vec<u8>> {
+    let mut stdout = BufReader::new(stdout);
+    while stdout.fill_buf()?.starts_with(PERCENT) {
+        stdout.consume(PERCENT.len());
+        // `communicate` notices a client that has left.
+        let _ = client.send(Bytes::from_static(PERCENT));
+    }
+
+    let mut response = Vec::new();
+    stdout.read_to_end(&mut response)?;
+    Ok(response)
 }
 
 /// Handles one request from stdin. This is the child's entry point (`play --answer`).
@@ -141,7 +163,8 @@ pub(super) fn handle_stdin_request() -> Result<ExitCode, CliError> {
         if let Some(limit) = crate::playground::memory_limit(&request) {
             MEMORY_LIMIT.fetch_min(limit.as_u64(), Ordering::Relaxed);
         }
-        crate::playground::handle_request(&request)
+        // If stdout fails, so does printing the response.
+        crate::playground::handle_request(&request, &|| drop(print_bytes(PERCENT)))
     })?;
 
     // The panic hook has already printed the message.

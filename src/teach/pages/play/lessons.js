@@ -1,8 +1,9 @@
-// Lays out a lesson: story, prediction, answer, explanation, and task. All result text comes from
-// the engine (src/teach/playground/lessons).
+// Lays out a lesson: system, story, prediction, answer, explanation, and task. All result text comes
+// from the engine (src/teach/playground/lessons).
 
 import { byId, h } from "../common/dom.js";
 import { lessonChart, lessonPart, paragraphs, withUnbrokenUnits } from "./lesson_parts.js";
+import { lessonSystem } from "./lesson_system.js";
 import { LessonTask } from "./lesson_task.js";
 import { showPlayback } from "./playback.js";
 
@@ -103,22 +104,19 @@ export class Lessons {
     const { lesson } = this;
     this.feedback = h("div", { id: "feedback", role: "status" });
     this.playback = h("div");
-    this.fixedPlayback = h("div", { id: "fixed" });
     const formula = h("div");
     const chart = h("div");
 
-    // The task simulates the initial settings in the background while the student reads.
+    // The task simulates in the background while the student reads.
     const task = new LessonTask(lesson, this.simulator, {
-      onSolved: ({ text }) => {
+      onOriginal: (outcome) => {
+        chart.append(...lessonChart(outcome.chart));
+        if (outcome.formula) formula.append(lessonFormula(outcome.formula));
+      },
+      onSolved: () => {
         this.host.classList.add("solved");
         markSolved(lesson.name);
-        if (lesson.moments)
-          this.replay(this.fixedPlayback, text, { heading: "The same events with your fix" });
       },
-    });
-    task.startOutcome.then((outcome) => {
-      chart.append(...lessonChart(outcome?.chart));
-      if (outcome?.formula) formula.append(lessonFormula(outcome.formula));
     });
 
     const finding = h("div", {}, h("h2", {}, "Why"), paragraphs(lesson.finding), formula);
@@ -127,21 +125,21 @@ export class Lessons {
       lessonPart("question", h("h2", {}, lesson.question.trim()), this.form()),
       lessonPart("result", this.resultLine(), this.feedback),
       lessonPart("finding", finding, chart),
-      ...(lesson.moments ? [lessonPart("world", this.playback)] : []),
       task.element,
+      ...(lesson.moments ? [lessonPart("world", this.playback)] : []),
       this.summary(),
     );
   }
 
   story() {
-    const { title, minutes, story, is_optional } = this.lesson;
+    const { title, minutes, story, system, is_optional } = this.lesson;
     const mainPath = this.lessons.filter((lesson) => !lesson.is_optional);
     const position = is_optional
       ? "Optional lesson"
       : `Lesson ${this.number} of ${mainPath.length}`;
     const progress = `${position} · about ${minutes} minutes`;
     const heading = [h("p", { class: "fine" }, progress), h("h1", {}, title)];
-    return lessonPart("story", heading, paragraphs(story));
+    return lessonPart("story", heading, lessonSystem(system), paragraphs(story));
   }
 
   form() {
@@ -185,7 +183,6 @@ export class Lessons {
       h("h2", {}, "Summary"),
       paragraphs(summary),
       paragraphs(guarantee),
-      this.fixedPlayback,
       h("p", { class: "onward" }, buttons),
     );
   }
@@ -215,10 +212,15 @@ export class Lessons {
     byId("lesson-result").focus();
   }
 
-  /** Replays the scenario in `text` on a map. Omits suggested fixes, which would spoil the task. */
-  replay(element, text, captions) {
-    const ask = (request) => this.simulator.ask(request);
-    showPlayback(element, { name: this.lesson.name, text }, ask, { hasFixes: false, ...captions });
+  /** Replays the lesson's story on a map. Omits suggested fixes, which would spoil the task. */
+  replay() {
+    const { lesson } = this;
+    showPlayback(this.playback, lesson, (request) => this.simulator.ask(request), {
+      hasFixes: false,
+      heading: "What happened",
+      subtitle: lesson.map_subject.trim(),
+      narration: parseNarration(lesson),
+    });
   }
 
   /** Reveals the answer, whether or not the student made a prediction. */
@@ -227,15 +229,7 @@ export class Lessons {
     this.isRevealed = true;
     this.host.classList.add("revealed");
 
-    const { lesson } = this;
-    if (lesson.moments) {
-      const captions = {
-        heading: "What happened",
-        subtitle: lesson.map_subject.trim(),
-        narration: parseNarration(lesson),
-      };
-      this.replay(this.playback, lesson.text, captions);
-    }
+    if (this.lesson.moments) this.replay();
     this.onReveal();
   }
 }

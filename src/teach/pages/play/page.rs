@@ -18,6 +18,7 @@ const STYLE: &str = concat!(
     include_str!("library.css"),
     include_str!("editor.css"),
     include_str!("lessons.css"),
+    include_str!("lesson_pictures.css"),
     include_str!("presentation.css"),
     include_str!("../playback/world.css"),
 );
@@ -106,6 +107,7 @@ fn setup() -> Html {
     html! {
         section #setup aria-label="Scenario" {
             h1 #title dir="auto" { "edgelag" }
+            p #question dir="auto" {}
             div #controls {}
             p #no-controls .fine {
                 "The controls work on a single system with one namespace. "
@@ -121,9 +123,10 @@ fn results() -> Html {
         main #results tabindex="-1" {
             div #outcome {
                 p #state { "Starting…" }
+                p #solution role="status" {}
                 div #summary .report aria-live="polite" aria-atomic="true" {}
                 ul #errors role="status" {}
-                p #solution .notice role="status" {}
+                div #fixes {}
                 p #rejection .notice role="alert" {}
             }
             div #panels {

@@ -5,6 +5,7 @@ import { createEngine } from "../engine/engine.js";
 import { scenarioToHash, reportBadLink, scenarioFromHash } from "./address.js";
 import { Controls } from "./controls.js";
 import { Editor, errorList } from "./editor.js";
+import { offerFixes } from "./fixes.js";
 import { Lessons } from "./lessons.js";
 import { Chooser } from "./library.js";
 import { addMapTool } from "./map_tool.js";
@@ -32,7 +33,7 @@ export class Playground {
     const send = (request) => explainer.ask(request);
 
     this.results = new Results(createEngine(parts), {
-      onFinished: (scenario) => this.panels.show(scenario),
+      onFinished: (scenario) => this.showFinished(scenario),
       onFailure: (message) => this.showErrors([{ message }]),
     });
     this.chooser = new Chooser(library, { onChoose: (name) => this.choose(name) });
@@ -77,6 +78,7 @@ export class Playground {
         this.controls.show([]);
         this.panels.clear("charts");
         byId("title").textContent = name;
+        byId("question").textContent = "";
       }
 
       const isLesson = this.lessons.open(scenario);
@@ -97,7 +99,7 @@ export class Playground {
   enqueue(change) {
     this.results.outdate();
     this.panels.outdate();
-    for (const id of ["rejection", "solution", "bad-link"]) byId(id).replaceChildren();
+    for (const id of ["rejection", "solution", "fixes", "bad-link"]) byId(id).replaceChildren();
 
     this.queued += 1;
     this.queue = this.queue
@@ -119,8 +121,21 @@ export class Playground {
       return;
     }
 
-    this.setScenario({ name: scenario.name, text: response.text });
+    await this.rewrite(response.text);
+  }
+
+  /** Replaces the scenario's text, in a way that the Back button can undo. */
+  async rewrite(text) {
+    this.setScenario({ name: this.scenario.name, text });
     await this.saveAddress({ isNewEntry: true });
+  }
+
+  showFinished(scenario) {
+    this.panels.show(scenario);
+    offerFixes(byId("fixes"), {
+      test: () => this.results.testFixes(),
+      onApply: (text) => this.enqueue(() => this.rewrite(text)),
+    });
   }
 
   /** Finds and applies a setting's best value. Any other change cancels the search. */
@@ -154,6 +169,7 @@ export class Playground {
     if (errors.length > 0) return;
 
     byId("title").textContent = validation.title || scenario.name;
+    byId("question").textContent = validation.question ?? "";
     this.controls.show(validation.controls);
     this.results.start(scenario, validation);
   }

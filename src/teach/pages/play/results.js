@@ -11,6 +11,9 @@ const OPERATIONS_PER_SECOND = 5e5;
 /** If the first estimate is expected to take this long, the user has to click Run. */
 const MAX_AUTORUN_SECONDS = 10;
 
+/** Stands in for the response to a request that the user canceled. */
+const CANCELED = {};
+
 /** Report section names, which double as element IDs. */
 const REPORT_PARTS = ["summary", "tiles", "map", "details"];
 
@@ -27,8 +30,8 @@ export class Results {
   shown = null;
   /** The previous scenario's results, used to show deltas. */
   baseline = null;
-  /** The scenario being simulated, or null if the run finished or was superseded. */
-  activeScenario = null;
+  /** The request that the engine is working on, or null if it finished or was superseded. */
+  activeRequest = null;
 
   /** Calls `onFinished(scenario)` after a full run and `onFailure(message)` if a run fails. */
   constructor(engine, { onFinished, onFailure }) {
@@ -46,8 +49,8 @@ export class Results {
   }
 
   outdate() {
-    if (this.activeScenario) this.engine.stop();
-    this.activeScenario = null;
+    if (this.activeRequest) this.engine.stop();
+    this.activeRequest = null;
     setState("outdated", "Simulating…");
   }
 
@@ -65,17 +68,12 @@ export class Results {
       return;
     }
 
-    const button = h("button", { type: "button", id: "run", onclick: run }, "Run");
-    setState(
-      "outdated",
-      `A first estimate takes about ${seconds(Number(estimatedSeconds.toPrecision(1)))}. `,
-      button,
-    );
+    const wait = seconds(Number(estimatedSeconds.toPrecision(1)));
+    setState("outdated", `A first estimate takes about ${wait}. `, runButton(run));
   }
 
   async run(scenario, validation) {
     this.outdate();
-    this.activeScenario = scenario;
     if (this.shown && this.shown.scenario.text !== scenario.text)
       this.baseline = this.shown.baseline;
 
@@ -85,39 +83,84 @@ export class Results {
       baseline: this.baseline,
       is_editable: validation.controls.length > 0,
     };
-    if (!(await this.showRun(scenario, { ...request, trials: FIRST_TRIALS }))) return;
-    setState("provisional", "First estimate; refining…");
+    const steps = [
+      { state: "outdated", text: "Simulating…", options: { trials: FIRST_TRIALS } },
+      {
+        state: "provisional",
+        text: "First estimate; refining…",
+        options: { files: ["report.html", "summary.csv"] },
+      },
+    ];
+    for (const { state, text, options } of steps) {
+      const results = await this.ask({ ...request, ...options }, state, text);
+      if (results === CANCELED) {
+        const shown = state === "provisional" ? " This is a first estimate. " : " ";
+        setState(
+          state,
+          `Canceled.${shown}`,
+          runButton(() => this.run(scenario, validation)),
+        );
+      } else if (results?.failure) {
+        this.onFailure(results.failure);
+      }
+      if (!results?.report) return;
 
-    if (!(await this.showRun(scenario, { ...request, files: ["report.html", "summary.csv"] })))
-      return;
-    this.activeScenario = null;
-    setState("finished", this.baseline ? "Results, compared with the previous run" : "Results");
+      this.shown = { ...results, scenario };
+      for (const id of REPORT_PARTS) showExcerpt(byId(id), results.report[id]);
+    }
+
+    this.finish();
     this.onFinished(scenario);
   }
 
-  /** Runs the search behind a solve button. Returns null if a later change cancels it. */
+  finish() {
+    setState("finished", this.baseline ? "Results, compared with the previous run" : "Results");
+  }
+
+  /** Runs the search behind a solve button. Returns null if it's canceled or superseded. */
   async solve(scenario, control) {
     this.outdate();
-    this.activeScenario = scenario;
-    setState("outdated", "Searching…");
-
-    const solution = await this.engine.ask({ request: "solve", ...scenario, control });
-    return this.activeScenario === scenario ? solution : null;
+    const request = { request: "solve", ...scenario, control };
+    const solution = await this.ask(request, "outdated", "Searching…");
+    return solution === CANCELED ? null : solution;
   }
 
-  /** Sends a run request and shows the results. Returns false if it failed or was superseded. */
-  async showRun(scenario, request) {
-    const results = await this.engine.ask(request);
-    if (!results || this.activeScenario !== scenario) return false;
-    if (results.failure) {
-      this.onFailure(results.failure);
-      return false;
-    }
-
-    this.shown = { ...results, scenario };
-    for (const id of REPORT_PARTS) showExcerpt(byId(id), results.report[id]);
-    return true;
+  /** Tests the fixes for the finished run. Returns null if that's canceled or superseded. */
+  async testFixes() {
+    const request = { request: "fixes", ...this.shown.scenario };
+    const fixes = await this.ask(request, "finished", "Testing fixes…");
+    if (fixes) this.finish();
+    return fixes === CANCELED ? null : fixes;
   }
+
+  /**
+   * Sends `request`, and shows `text` with its progress and a button that cancels it. Resolves to the
+   * response, to `CANCELED`, or to null if a later change supersedes it.
+   */
+  async ask(request, state, text) {
+    const progress = h("progress", { max: 100, "aria-label": text });
+    const onclick = () => this.engine.stop();
+    const cancel = h("button", { type: "button", id: "cancel", onclick }, "Cancel");
+    setState(state, text, progress, cancel);
+
+    let percent = 0;
+    const onPercent = () => {
+      // The engine can only estimate the number of steps in a search, which may outlast the bar.
+      percent += 1;
+      if (percent < progress.max) progress.value = percent;
+      else progress.removeAttribute("value");
+    };
+
+    this.activeRequest = request;
+    const response = await this.engine.ask(request, onPercent);
+    if (this.activeRequest !== request) return null;
+    this.activeRequest = null;
+    return response ?? CANCELED;
+  }
+}
+
+function runButton(onclick) {
+  return h("button", { type: "button", id: "run", onclick }, "Run");
 }
 
 function setState(state, ...message) {

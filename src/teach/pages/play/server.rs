@@ -2,26 +2,28 @@
 
 use std::convert::Infallible;
 use std::net::SocketAddr;
+use std::pin::Pin;
 use std::process::ExitCode;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::task::{Context, Poll};
 use std::time::Duration;
 
-use http_body_util::{BodyExt, Full, Limited};
-use hyper::body::{Bytes, Incoming};
+use http_body_util::{BodyExt, Either, Full, Limited};
+use hyper::body::{Body, Bytes, Frame, Incoming};
 use hyper::header::{CONTENT_TYPE, HeaderValue, X_CONTENT_TYPE_OPTIONS};
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper::{Method, Request, Response, StatusCode};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::mpsc;
 
 use edgelag_cli::AllowedHosts;
 use edgelag_cli::failure::CliError;
 use edgelag_cli::output::{print_document, print_message};
 use edgelag_cli::signals::Signals;
 
-use super::engine_process::{self, EngineError};
+use super::engine_process;
 
 /// The interval between signal checks, and the retry delay after a failed `accept`.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
@@ -39,6 +41,8 @@ const TEXT: &str = "text/plain";
 
 /// The playground's URL, relative to the index page.
 pub(super) const PLAYGROUND_PATH: &str = "playground";
+
+type ResponseBody = Either<Full<Bytes>, StreamedBody>;
 
 /// The prerendered HTML pages.
 pub(super) struct Pages {
@@ -128,6 +132,9 @@ async fn accept_loop(listener: TcpListener, state: Arc<ServerState>) {
 }
 
 async fn serve_connection(stream: TcpStream, state: Arc<ServerState>) {
+    // Nagle's algorithm would hold a response back behind its progress. That only costs time.
+    let _ = stream.set_nodelay(true);
+
     let service = service_fn(async |request| Ok::<_, Infallible>(route(request, &state).await));
     let mut server = http1::Builder::new();
     server
@@ -139,7 +146,7 @@ async fn serve_connection(stream: TcpStream, state: Arc<ServerState>) {
 }
 
 /// Routes a request to a page (`/` or `/playground`) or to the engine (`/answer`).
-async fn route(request: Request<Incoming>, state: &ServerState) -> Response<Full<Bytes>> {
+async fn route(request: Request<Incoming>, state: &ServerState) -> Response<ResponseBody> {
     let page = state.pages.get(request.uri().path());
     let header = |name: &str| request.headers().get(name).map(HeaderValue::as_bytes);
     if let Err(reason) = state.hosts.check(header, page.is_some()) {
@@ -156,7 +163,10 @@ async fn route(request: Request<Incoming>, state: &ServerState) -> Response<Full
     }
 
     match Limited::new(request, MAX_REQUEST_BYTES).collect().await {
-        Ok(body) => response(StatusCode::OK, JSON, query_engine(body.to_bytes()).await),
+        Ok(body) => {
+            let output = query_engine(body.to_bytes());
+            response(StatusCode::OK, JSON, "").map(|_| Either::Right(output))
+        }
         Err(_) => response(StatusCode::PAYLOAD_TOO_LARGE, TEXT, "too large\n"),
     }
 }
@@ -174,8 +184,8 @@ fn response(
     status: StatusCode,
     media_type: &'static str,
     body: impl Into<Bytes>,
-) -> Response<Full<Bytes>> {
-    let mut response = Response::new(Full::new(body.into()));
+) -> Response<ResponseBody> {
+    let mut response = Response::new(Either::Left(Full::new(body.into())));
     *response.status_mut() = status;
 
     let headers = response.headers_mut();
@@ -184,24 +194,31 @@ fn response(
     response
 }
 
-/// Runs `request` in an engine process and returns the JSON response. A client disconnect drops
-/// this future, which kills the process.
-async fn query_engine(request: Bytes) -> Bytes {
-    struct CancelOnDrop(Arc<AtomicBool>);
-    impl Drop for CancelOnDrop {
-        fn drop(&mut self) {
-            self.0.store(false, Ordering::Relaxed);
-        }
-    }
-
-    let guard = CancelOnDrop(Arc::new(AtomicBool::new(true)));
-    let is_client_waiting = Arc::clone(&guard.0);
-
-    let engine = tokio::task::spawn_blocking(move || {
-        engine_process::run_request(&request, || is_client_waiting.load(Ordering::Relaxed))
+/// Runs `request` in an engine process and streams its output. A client disconnect drops the body,
+/// which kills the process.
+fn query_engine(request: Bytes) -> StreamedBody {
+    let (client, chunks) = mpsc::unbounded_channel();
+    tokio::task::spawn_blocking(move || {
+        let response = engine_process::run_request(&request, &client)
+            .unwrap_or_else(|error| crate::playground::error_response(&error));
+        // The client may have left.
+        let _ = client.send(response.into());
     });
-    match engine.await.unwrap_or(Err(EngineError::Crashed)) {
-        Ok(body) => body.into(),
-        Err(error) => crate::playground::error_response(&error).into(),
+    StreamedBody(chunks)
+}
+
+/// A response body that ends when its channel closes.
+struct StreamedBody(mpsc::UnboundedReceiver<Bytes>);
+
+impl Body for StreamedBody {
+    type Data = Bytes;
+    type Error = Infallible;
+
+    fn poll_frame(
+        mut self: Pin<&mut Self>,
+        context: &mut Context,
+    ) -> Poll<Option<Result<Frame<Bytes>, Infallible>>> {
+        let chunk = self.0.poll_recv(context);
+        chunk.map(|chunk| chunk.map(|bytes| Ok(Frame::data(bytes))))
     }
 }

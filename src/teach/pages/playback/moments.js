@@ -63,21 +63,11 @@ export function describeRead(replay, read) {
     const before = `${ago} earlier it read version ${read.earlier.version}`;
     return `${result}, but ${before}: the value goes back in time.`;
   }
-  if (replay.isFixed(read)) return fixedReadText(replay, read, result);
   if (read.behind === 0) return `${result}.`;
 
   const missed = roundedTime(read.begun - read.missed);
   const reason = reasonText(replay, read);
   return `${result}, although a newer one committed ${missed} before the read began: ${reason}.`;
-}
-
-/** Explains a fixed read. A fix may delay the commit instead of changing what the read returns. */
-function fixedReadText(replay, read, result) {
-  const pending = replay.operations.find(
-    ({ kind, version, begun }) => kind !== "read" && version > read.version && begun < read.begun,
-  );
-  if (!pending) return `The same read is now fresh: ${result}, the latest one.`;
-  return `The same read is now correct: ${result}, and version ${pending.version} isn't confirmed yet.`;
 }
 
 /** Explains a stale read. Blames a lost message when possible, since that's the root cause. */
@@ -105,7 +95,6 @@ function* writeMoments(replay, operation) {
   if (committed === null) return;
 
   let text = `Version ${version} has committed.`;
-  if (replay.isFixed(operation)) text = `The same update now counts. ${text}`;
   if (overwritten) {
     const base = versionName(operation.base.version);
     text += ` Its client had read ${base}, so it overwrites version ${overwritten.version} unseen.`;

@@ -99,8 +99,7 @@ export class Present {
     if (isPlaying) return captions[countWhile(captions, (moment) => moment.played <= played) - 1];
 
     const last = moments[count - 1];
-    const isImportant = ({ at, look, operation }) =>
-      at === last.at && (look in IMPORTANCE || this.replay.isFixed(operation));
+    const isImportant = ({ at, look }) => at === last.at && look in IMPORTANCE;
     return moments.slice(Math.max(count - 100, 0), count).findLast(isImportant) ?? last;
   }
 
@@ -128,7 +127,6 @@ export class Present {
     const narrated = this.narration ? this.narration.findLast(({ at }) => at <= t + 0.001) : moment;
     this.text.textContent = this.pointed ?? narrated?.text ?? "";
     this.caption.className = `caption ${shown?.look ?? ""}`;
-    this.caption.classList.toggle("fixed", this.replay.isFixed(shown?.operation));
     this.why.hidden = shown?.look !== "stale";
   }
 

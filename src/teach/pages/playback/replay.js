@@ -106,12 +106,6 @@ export class Replay {
     return this.writes.find((write) => write.overwritten) ?? null;
   }
 
-  /** Checks whether `operation` is featured but shows no anomaly, meaning a lesson's fix worked. */
-  isFixed(operation) {
-    if (operation !== this.featured) return false;
-    return operation.behind === 0 && !operation.earlier && !operation.overwritten;
-  }
-
   /** Sets each fresh read's `earlier` to a prior read at its location that saw a newer version. */
   markNonMonotonicReads() {
     for (const read of this.reads) {

@@ -106,7 +106,6 @@ class LiveWorld {
   question() {
     const { featured } = this.replay;
     if (!featured) return this.withoutStaleReads();
-    if (this.replay.isFixed(featured)) return "The same events with your fix";
 
     const { overwritten, earlier, version } = featured;
     if (overwritten) {

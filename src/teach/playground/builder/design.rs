@@ -15,8 +15,9 @@ use super::edit::Settings;
 use super::field::{Field, PEAK};
 use super::slo::Slo;
 
-/// The name of the fault that the builder adds.
-const FAULT: &str = "incident";
+/// The name of the fault that the builder adds. Results quote it, so it matches the control's
+/// label.
+const FAULT: &str = "fault";
 
 /// The builder's editable view of a scenario. Locations are stored by canonical name, such as
 /// `FRA`.

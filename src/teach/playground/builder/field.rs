@@ -2,8 +2,9 @@
 
 use toml::Value;
 
-/// The name of the traffic peak that the builder adds.
-pub(super) const PEAK: &str = "rush";
+/// The name of the traffic peak that the builder adds. Results quote it, so it matches the
+/// control's label.
+pub(super) const PEAK: &str = "peak";
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(super) enum Field {

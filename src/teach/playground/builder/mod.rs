@@ -20,6 +20,7 @@ use edgelag_report::Verbosity;
 use edgelag_scenario::{Scenario, exceeded_limits, why_no_value};
 
 use super::error::RequestError;
+use super::progress::Progress;
 use super::scenario_text::ScenarioText;
 pub(super) use controls::Control;
 use design::{Design, Fault};
@@ -129,7 +130,10 @@ pub(super) fn apply_change(change: &Change) -> Result<ChangeResult, RequestError
 ///
 /// # Errors
 /// Fails if the button doesn't exist, there's no SLO, or the run fails.
-pub(super) fn solve(request: &SolveRequest) -> Result<SolveResult, RequestError> {
+pub(super) fn solve(
+    request: &SolveRequest,
+    progress: &Progress,
+) -> Result<SolveResult, RequestError> {
     let SolveRequest { scenario, control } = request;
     let editor = Editor::open(scenario, control)?;
     let field = editor
@@ -142,8 +146,8 @@ pub(super) fn solve(request: &SolveRequest) -> Result<SolveResult, RequestError>
 
     let key = editor.design.search_key(field);
     let options = match field {
-        Field::Ttl => scenario.options().maximize(key),
-        _ => scenario.options().minimize(key),
+        Field::Ttl => scenario.options(progress).maximize(key),
+        _ => scenario.options(progress).minimize(key),
     };
     let results = edgelag_api::run(&scenario.text, &options.trials(SEARCH_TRIALS))?;
     let summary =

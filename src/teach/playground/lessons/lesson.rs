@@ -4,7 +4,13 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use edgelag_model::case::MetricKey;
+use edgelag_base::{Duration, Time};
+use edgelag_explain::ReadSelector;
+use edgelag_model::case::{Case, MetricKey};
+
+use super::diagram::DiagramSpec;
+use crate::playground::scenario_text::ScenarioText;
+use crate::recording::RecordingSelector;
 
 /// A playground lesson: the student predicts a result, sees it, and then tunes the scenario until
 /// its thresholds pass.
@@ -41,6 +47,9 @@ pub struct Lesson {
     /// The start time of the read to feature on the map, in nanoseconds. Defaults to a typical
     /// stale read.
     pub explained_ns: Option<u64>,
+    /// The picture that follows the controls.
+    #[serde(skip_serializing)]
+    pub(crate) diagram: DiagramSpec,
     /// The exercise to solve with the controls, which restates the scenario's thresholds in plain
     /// language.
     pub task: String,
@@ -63,6 +72,33 @@ pub struct Lesson {
     pub moments: Option<String>,
     /// Teacher notes, with background and discussion ideas.
     pub teacher: String,
+}
+
+impl Lesson {
+    /// Loads the lesson's scenario with its original settings.
+    pub(crate) fn case(&self) -> Case {
+        let scenario = ScenarioText {
+            name: self.name.to_owned(),
+            text: self.scenario.to_owned(),
+            inputs: BTreeMap::new(),
+        };
+        let mut loaded = scenario.load().expect("a test loads all lessons");
+        loaded.cases.swap_remove(0)
+    }
+
+    /// Selects the read that the lesson's map features.
+    pub(crate) fn selector(&self) -> RecordingSelector {
+        let at = self
+            .explained_ns
+            .map(|nanos| Time::ZERO + Duration::from_nanos(nanos));
+        RecordingSelector {
+            read: Some(ReadSelector {
+                at,
+                ..ReadSelector::default()
+            }),
+            ..RecordingSelector::default()
+        }
+    }
 }
 
 /// The answer format for a lesson's question.
@@ -185,7 +221,8 @@ impl LessonUnit {
     }
 }
 
-/// A row of buttons that lets the student change one scenario setting.
+/// Lets the student change one scenario setting. The page shows a slider if every label starts with a
+/// digit, and a row of buttons otherwise.
 #[derive(Clone, PartialEq, Debug, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct Control {
@@ -193,7 +230,7 @@ pub struct Control {
     pub label: String,
     /// The setting's dotted key, in `--set` syntax.
     pub(crate) key: String,
-    /// The buttons, in display order.
+    /// The choices, in display order.
     pub choices: Vec<Choice>,
     /// The label of the initially selected choice, which matches the lesson's unmodified scenario.
     pub start: String,
@@ -202,19 +239,19 @@ pub struct Control {
     pub solution: String,
 }
 
-/// One button in a `Control`.
+/// One position of a `Control`.
 #[derive(Clone, PartialEq, Debug, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct Choice {
-    /// The button text.
+    /// The text that the student sees.
     pub label: String,
     /// The value to assign, in `--set` syntax.
     pub(crate) value: String,
 }
 
 impl Control {
-    /// Returns the `KEY=VALUE` override for the button labeled `label`, or `None` if there is no
-    /// such button.
+    /// Returns the `KEY=VALUE` override for the choice labeled `label`, or `None` if there is no
+    /// such choice.
     pub fn setting(&self, label: &str) -> Option<String> {
         let choice = self.choices.iter().find(|choice| choice.label == label)?;
         Some(format!("{}={}", self.key, choice.value))

@@ -2,11 +2,11 @@
 //! settings.
 
 mod catalog;
+mod diagram;
 mod feedback;
 mod lesson;
 mod outcome;
-mod replay;
-mod sequence;
+mod system;
 
 pub use catalog::lessons;
 pub(crate) use feedback::{Guess, feedback};
@@ -16,3 +16,4 @@ pub use lesson::{
 };
 pub use outcome::theory_rows;
 pub(crate) use outcome::{Attempt, run_attempt};
+pub(crate) use system::{Chain, chains};

@@ -9,8 +9,8 @@ use edgelag_model::case::Operator;
 use edgelag_report::{Chart, Verbosity, amount, format_metric_value, interval, limit};
 
 use super::catalog::find_lesson;
+use super::diagram::{Diagram, PlotSpec, draw_interval, draw_timeline};
 use super::lesson::{Lesson, ResultTransform};
-use super::sequence;
 use crate::playground::error::RequestError;
 use crate::theory::{TheoryRow, compare_with_theory};
 
@@ -18,7 +18,7 @@ use crate::theory::{TheoryRow, compare_with_theory};
 #[derive(Debug, Deserialize)]
 pub(crate) struct Attempt {
     lesson: String,
-    /// The selected button label for each control, in control order.
+    /// The selected label for each control, in control order.
     choices: Vec<String>,
 }
 
@@ -26,10 +26,9 @@ pub(crate) struct Attempt {
 #[derive(Debug, Serialize)]
 pub(crate) struct Outcome {
     is_solved: bool,
-    /// The scenario TOML with the student's choices applied.
-    text: String,
     thresholds: Vec<ThresholdLine>,
-    /// The lesson's chart, or `None` if these settings don't produce it.
+    diagram: Option<Diagram>,
+    /// The chart that illustrates the finding. `None` unless the settings are the original ones.
     chart: Option<RenderedChart>,
     /// The summary lines that `edgelag run` prints first.
     verdict: Vec<String>,
@@ -94,40 +93,41 @@ pub(crate) fn run_attempt(attempt: &Attempt) -> Result<Outcome, RequestError> {
     }
     let results = run(lesson, settings)?;
 
-    // The sequence diagram shows the anomaly in the lesson's unmodified scenario, so draw it only
-    // for the initial settings.
-    let has_initial_settings = lesson
-        .controls
-        .iter()
-        .map(|control| &control.start)
-        .eq(&attempt.choices);
-    let diagram = match lesson.chart.as_deref() {
-        Some(sequence::NAME) if has_initial_settings => sequence::chart(&lesson.record()?.1),
-        _ => None,
-    };
+    let starts = lesson.controls.iter().map(|control| &control.start);
+    let has_original_settings = starts.eq(&attempt.choices);
 
-    Ok(results.with_bundle(|bundle| {
+    results.with_bundle(|bundle| {
         let decision = bundle.decision();
-        let checks = decision
-            .candidates
-            .iter()
-            .flat_map(|candidate| &candidate.assessment.checks);
-        let mut charts = results.charts(&decision).into_iter();
-        let chart = charts.find(|chart| Some(&chart.name) == lesson.chart.as_ref());
+        let checks = &decision.candidates[0].assessment.checks;
 
-        Outcome {
+        let spec = &lesson.diagram;
+        let diagram = match &spec.plot {
+            PlotSpec::Timeline(timeline) => {
+                let case = &bundle.scenario.cases[0];
+                Some(draw_timeline(spec, timeline, case, &lesson.case())?)
+            }
+            PlotSpec::Interval { role, max } => draw_interval(spec, role, *max, &checks[0]),
+        };
+        let chart_name = lesson.chart.as_ref().filter(|_| has_original_settings);
+        let chart = chart_name.and_then(|name| {
+            let mut charts = results.charts(&decision).into_iter();
+            charts.find(|chart| chart.name == *name)
+        });
+
+        Ok(Outcome {
             is_solved: checks
-                .clone()
+                .iter()
                 .all(|check| lesson_status(check) == Status::Pass),
             thresholds: checks
+                .iter()
                 .map(|check| ThresholdLine::new(lesson, check))
                 .collect(),
-            text: bundle.scenario.merged_toml.clone(),
-            chart: chart.or(diagram).map(RenderedChart::new),
+            diagram,
+            chart: chart.map(RenderedChart::new),
             verdict: bundle.summary(&decision, Verbosity::Normal).lines,
             formula: formula(lesson, &results),
-        }
-    }))
+        })
+    })
 }
 
 /// Returns the status to show the student. An equality threshold passes if it held in this run,

@@ -1,5 +1,6 @@
 //! Tests each lesson's quoted numbers, prediction feedback, and task.
 
+mod diagrams;
 mod feedback;
 mod results;
 mod tasks;
@@ -26,6 +27,7 @@ fn run(lesson: &Lesson, settings: &[&str]) -> Results {
 
 /// Sends a JSON request to the playground engine, as the web page would.
 fn send_request(request: &Value) -> Value {
-    let response = edgelag_teach::playground::handle_request(request.to_string().as_bytes());
+    let response =
+        edgelag_teach::playground::handle_request(request.to_string().as_bytes(), &|| ());
     serde_json::from_slice(&response).expect("the answer is JSON")
 }

@@ -4,6 +4,7 @@ mod builder;
 mod wasm;
 
 use std::collections::BTreeSet;
+use std::sync::atomic::{AtomicU32, Ordering};
 
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -14,7 +15,8 @@ use edgelag_test_support::snapshot::assert_text;
 
 /// Sends `request` to the native engine and parses the response.
 fn send_request(request: &Value) -> Value {
-    let response = edgelag_teach::playground::handle_request(request.to_string().as_bytes());
+    let response =
+        edgelag_teach::playground::handle_request(request.to_string().as_bytes(), &|| ());
     serde_json::from_slice(&response).expect("answers are JSON")
 }
 
@@ -153,4 +155,15 @@ fn explains_featured_stale_read_with_diagram() {
     assert!(response["sentences"][0].is_string(), "{response}");
     assert!(response["fixes"][0].is_string(), "{response}");
     assert!(expect_str(&response["svg"]).starts_with("<svg"));
+}
+
+/// A run of a fixed number of trials reports nearly all of its hundred percent, and never more.
+#[test]
+fn run_reports_each_percent_once() {
+    let request = json!({ "request": "run", "name": "mine", "text": SMALL, "trials": 4 });
+    let percent = AtomicU32::new(0);
+    edgelag_teach::playground::handle_request(request.to_string().as_bytes(), &|| {
+        percent.fetch_add(1, Ordering::Relaxed);
+    });
+    assert!((99..=100).contains(&percent.into_inner()));
 }

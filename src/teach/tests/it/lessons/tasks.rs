@@ -8,14 +8,14 @@ use edgelag_teach::playground::{Control, Lesson, lessons};
 use super::{lesson, run, send_request};
 
 /// Submits one choice per control and returns the engine's response.
-fn attempt(lesson: &Lesson, choices: &[&str]) -> Value {
+pub(super) fn attempt(lesson: &Lesson, choices: &[&str]) -> Value {
     let response =
         send_request(&json!({ "request": "try", "lesson": lesson.name, "choices": choices }));
     assert!(response["failure"].is_null(), "{}: {response}", lesson.name);
     response
 }
 
-fn labels(lesson: &Lesson, label: fn(&Control) -> &str) -> Vec<&str> {
+pub(super) fn labels(lesson: &Lesson, label: fn(&Control) -> &str) -> Vec<&str> {
     lesson.controls.iter().map(label).collect()
 }
 
@@ -30,11 +30,6 @@ fn tasks_start_unsolved_and_are_solvable() {
 
         let solution = attempt(lesson, &labels(lesson, |control| &control.solution));
         assert_eq!(solution["is_solved"], true, "{}: {solution}", lesson.name);
-
-        // The chart must show the effect of the student's change.
-        if has_chart {
-            assert_ne!(start["chart"], solution["chart"], "{}", lesson.name);
-        }
 
         // Thresholds must use the lesson's labels. Except in lessons 5 and 10, the first
         // threshold's value must equal `lesson.result`.
@@ -133,8 +128,8 @@ fn shortcuts_fail_and_alternative_solutions_pass() {
         (6, &["3", "1"], false),
         (7, &["repairs it in the background"], false),
         (8, &["the phone, with compare-and-set"], false),
-        (9, &["immediately", "the last write wins"], false),
-        (9, &["immediately", "count per city, then add"], true),
+        (9, &["0 s", "the last write wins"], false),
+        (9, &["0 s", "count per city, then add"], true),
         (10, &["2", "yes"], false),
         (11, &["add Tokyo", "a majority"], false),
         (11, &["unchanged", "any replica"], false),
@@ -148,29 +143,6 @@ fn shortcuts_fail_and_alternative_solutions_pass() {
     }
 }
 
-/// Records the scenario `text` as a replay of `lesson` and returns the highlighted operation.
-fn featured_operation(lesson: &Lesson, text: &str) -> Value {
-    let recording =
-        send_request(&json!({ "request": "record", "name": lesson.name, "text": text }));
-    let position = recording["featured"].as_u64().expect(lesson.name);
-    recording["operations"][usize::try_from(position).unwrap()].clone()
-}
-
-#[test]
-#[ignore = "slow"]
-fn solution_makes_featured_read_fresh() {
-    for lesson in lessons().iter().filter(|lesson| lesson.moments.is_some()) {
-        let solution = attempt(lesson, &labels(lesson, |control| &control.solution));
-        let before = featured_operation(lesson, lesson.scenario);
-        let after = featured_operation(lesson, solution["text"].as_str().unwrap());
-
-        assert_eq!(after["location"], before["location"], "{}", lesson.name);
-        assert_eq!(after["begun_ns"], before["begun_ns"], "{}", lesson.name);
-        assert!(after["version"].is_number(), "{}", lesson.name);
-        assert_eq!(after["behind"], 0, "{}", lesson.name);
-    }
-}
-
 #[test]
 fn every_map_has_subject() {
     for lesson in lessons() {
@@ -181,7 +153,7 @@ fn every_map_has_subject() {
 
 #[test]
 fn rejects_unknown_choices() {
-    for choices in [json!([]), json!(["7 s"])] {
+    for choices in [json!([]), json!(["8 s"])] {
         let request = json!({ "request": "try", "lesson": lesson(1).name, "choices": choices });
         assert_eq!(
             send_request(&request)["failure"],

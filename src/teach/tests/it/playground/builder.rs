@@ -219,3 +219,32 @@ fn preset_keeps_selected_cache() {
     );
     assert!(text.contains(r#"cache.edge.ttl = "10s""#), "{text}");
 }
+
+/// A cache with a 10 s TTL makes a quarter of the quickstart's reads stale. Each offered fix must be a
+/// scenario that the builder can edit further, and that still asks its question.
+#[test]
+#[ignore = "slow"]
+fn fixes_are_editable_scenarios() {
+    let response = send_request(&json!({ "request": "fixes", "name": "mine", "text": QUICKSTART }));
+    let check =
+        |text: &str| send_request(&json!({ "request": "check", "name": "mine", "text": text }));
+    let question = &check(QUICKSTART)["question"];
+    assert!(question.is_string());
+
+    let fixes = items(&response["fixes"]);
+    assert!(fixes.len() > 1, "{response}");
+    for fix in fixes {
+        let text = expect_str(&fix["text"]);
+        assert!(!controls(text).is_empty(), "{text}");
+        assert_eq!(check(text)["question"], *question);
+    }
+
+    let purge = fixes
+        .iter()
+        .find(|fix| fix["name"] == "Purge on each write");
+    assert!(is_selected(
+        expect_str(&purge.unwrap()["text"]),
+        "Purge on write",
+        "On"
+    ));
+}

@@ -14,7 +14,7 @@ use super::{QUICKSTART, explain_request, send_request};
 const SCRIPT: &str = r#"
 const { readFileSync, writeSync } = require("node:fs");
 const engine = readFileSync("target/wasm/engine.wasm");
-WebAssembly.instantiate(engine, {}).then(({ instance }) => {
+WebAssembly.instantiate(engine, { page: { percent() {} } }).then(({ instance }) => {
   const { memory, input, answer, output } = instance.exports;
   for (const line of readFileSync(0, "utf8").trim().split("\n")) {
     const request = Buffer.from(line);
@@ -62,8 +62,8 @@ fn run_request(name: &str, trials: u32) -> Value {
 /// clients.
 ///
 /// `exp` can differ between platforms in its last digits, but rounding random draws to nanoseconds
-/// almost always masks that. The driver supplies no imports, so the test also fails if the engine
-/// needs any.
+/// almost always masks that. The driver supplies only the progress callback, so the test also fails
+/// if the engine needs another import.
 #[test]
 #[ignore = "needs Node.js and the engine of tools/wasm/build.sh"]
 fn wasm_engine_matches_native() {
