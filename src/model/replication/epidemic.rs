@@ -111,6 +111,11 @@ impl Epidemic<'_> {
     /// Returns a replica that is storing the write, if every home replica that lacks it is doing so.
     /// No contact can help until one of them has finished.
     fn awaited_home(&self, write: &ReplicaOp, context: &PolicyContext) -> Option<ReplicaIx> {
+        // A tombstone can expire during the wait, and contacts then spread the old value.
+        if self.spec.tombstone_has_expired(write, Time::END) {
+            return None;
+        }
+
         let lacking = || {
             self.homes
                 .iter()

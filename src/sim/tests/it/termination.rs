@@ -316,3 +316,31 @@ fn writes_in_a_backlog_are_not_retried() {
         );
     }
 }
+
+/// FRA deletes the key at 1 s and forgets the tombstone at 2 s. SIN takes 5 s to store the delete, so
+/// it still has the old value then, and gossips it back. FRA's reads are stale from about 2 s on.
+#[test]
+fn tombstone_expires_while_its_delete_is_in_a_backlog() {
+    let scenario = load(indoc! {r#"
+        trials = 1
+        duration = "5s"
+        start = "cold"
+        network.rtt.constant = "20ms"
+        site.slow = { at = "SIN", concurrency = 1, service.write = "5s" }
+        client.users = { at = "FRA", reads = "100/s" }
+        [client.cleaner]
+        at = "FRA"
+        arrivals.bursts = { at = ["1s"], for = "100ms", rate = "50/s" }
+        mix.delete = 1
+        [namespace.kv]
+        keys = { count = 1, existing = 1 }
+        replicas = ["FRA", "SIN"]
+        replication.gossip = { every = "100ms", tombstones = "1s" }
+    "#});
+
+    let (_, history) = record_trial(&scenario.cases[0], 0).unwrap();
+    let mut reads = history.records;
+    reads.retain(|read| (2.5..5.0).contains(&read.started_at.as_secs_f64()));
+    assert!(reads.len() > 200);
+    assert!(reads.iter().all(|read| read.staleness().is_some()));
+}
