@@ -68,6 +68,9 @@ pub(crate) struct MemoryStore<'a> {
     compresses: bool,
 }
 
+/// A close verdict takes hundreds of trials, so a case's later ones are always compressed.
+const MAX_PLAIN_TRIALS: u32 = 20;
+
 const ONLY_FINISHED: &str = "only finished trials are read";
 
 impl<'a> MemoryStore<'a> {
@@ -120,7 +123,7 @@ impl TrialStore for MemoryStore<'_> {
 
         let save = |trial, result| {
             let (case, number) = self.key(trial);
-            let stored = if self.compresses {
+            let stored = if self.compresses || number >= MAX_PLAIN_TRIALS {
                 StoredTrial::Compressed(encode(case, number, &result))
             } else {
                 StoredTrial::Plain(Box::new(result))
