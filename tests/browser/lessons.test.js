@@ -29,7 +29,7 @@ const CAUSES = new Map([
 
 const UNMET_THRESHOLD = "#task-thresholds li:not([data-status=pass])";
 
-/** Finds map stores that contradict the clock, timeline, or their ARIA label. Runs in the page. */
+/** Finds map stores that contradict the clock, timeline, or their title. Runs in the page. */
 function contradictoryStores() {
   const committed = Number(document.querySelector(".newest").textContent.match(/\d+/) ?? 0);
 
@@ -40,7 +40,10 @@ function contradictoryStores() {
     const version = Number(store.textContent);
     const stateClass = [".outdated", ".current", ".pending"][1 + Math.sign(version - committed)];
     const name = version === 0 ? "the initial value" : `version ${version}`;
-    return store.matches(stateClass) && store.closest(".pin").ariaLabel.includes(name);
+    return (
+      store.matches(stateClass) &&
+      store.closest(".pin").querySelector("title").textContent.includes(name)
+    );
   }
 
   const stores = [...document.querySelectorAll(".map .store")];

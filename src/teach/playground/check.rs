@@ -6,7 +6,7 @@ use edgelag_model::case::Case;
 use edgelag_scenario::Scenario;
 use edgelag_scenario::text::{Diagnostic, Document, SourceMap};
 
-use crate::playground::builder::{Control, controls};
+use crate::playground::builder::{Control, controls, has_one_configuration};
 use crate::playground::scenario_text::ScenarioText;
 
 /// The result of validating a scenario without running it.
@@ -26,6 +26,8 @@ pub(crate) struct Overview {
     /// Expected simulated operations per trial, summed over all cases.
     operations: f64,
     controls: Vec<Control>,
+    /// Whether the `fixes` request supports the scenario.
+    can_fix: bool,
 }
 
 /// A diagnostic to display in the editor.
@@ -64,6 +66,7 @@ impl Overview {
                 .and_then(|document| document.question()),
             operations: cases.iter().map(Case::simulated_operations).sum(),
             controls: controls(scenario, text),
+            can_fix: has_one_configuration(scenario),
         }
     }
 }

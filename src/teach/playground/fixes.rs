@@ -6,6 +6,7 @@ use edgelag_api::{Status, WhyQuery};
 use edgelag_report::capitalized;
 use edgelag_scenario::with_assignments;
 
+use super::builder::has_one_configuration;
 use super::error::RequestError;
 use super::progress::Progress;
 use super::scenario_text::ScenarioText;
@@ -29,11 +30,16 @@ struct Fix {
 /// Tests the fixes for the scenario's stale reads, failed flows, or load.
 ///
 /// # Errors
-/// Fails if the scenario is invalid or a trial exceeds its limits.
+/// Fails if the scenario is invalid or has several configurations, or if a trial exceeds its limits.
 pub(super) fn test_fixes(
     scenario: &ScenarioText,
     progress: &Progress,
 ) -> Result<Fixes, RequestError> {
+    if !has_one_configuration(&scenario.load()?) {
+        let reason = "A scenario with variants or a sweep can't be fixed here; use `edgelag why`.";
+        return Err(RequestError::Impossible(reason.to_owned()));
+    }
+
     let options = scenario.options(progress);
     let diagnosis = edgelag_api::why(&scenario.text, &WhyQuery::default(), &options)?;
 

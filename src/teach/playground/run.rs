@@ -60,15 +60,15 @@ pub(super) fn run(request: &RunRequest, progress: &Progress) -> Result<RunResult
         if let Some(previous) = &request.baseline {
             visuals.mark_changes_since(previous);
         }
+        let mut summary = bundle.summary(&decision, Verbosity::Normal);
         if request.is_editable {
             visuals.add_to_map(&builder::cities());
+            for line in &mut summary.lines {
+                *line = builder::without_advice(line);
+            }
         }
 
-        let report = Excerpt::new(
-            &bundle.summary(&decision, Verbosity::Normal),
-            &visuals,
-            bundle.warnings,
-        );
+        let report = Excerpt::new(&summary, &visuals, bundle.warnings);
         RunResults {
             report,
             baseline,

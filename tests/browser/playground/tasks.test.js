@@ -57,6 +57,7 @@ test("a search for machines can be canceled and started again", async (t) => {
   await playground.waitForRun();
   assert.equal(await playground.control("Machines per replica").inputValue(), "");
   assert.equal(await playground.text("#solution"), "");
+  assert.equal(await playground.sees("#cancel"), false);
 
   await playground.solve("Find the fewest machines");
   assert.match(await playground.text("#solution"), /^You need 4 machines/);

@@ -122,7 +122,7 @@ fn results() -> Html {
     html! {
         main #results tabindex="-1" {
             div #outcome {
-                p #state { "Starting…" }
+                p #state tabindex="-1" { "Starting…" }
                 p #solution role="status" {}
                 div #summary .report aria-live="polite" aria-atomic="true" {}
                 ul #errors role="status" {}

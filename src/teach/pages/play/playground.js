@@ -33,7 +33,7 @@ export class Playground {
     const send = (request) => explainer.ask(request);
 
     this.results = new Results(createEngine(parts), {
-      onFinished: (scenario) => this.showFinished(scenario),
+      onFinished: (scenario, validation) => this.showFinished(scenario, validation),
       onFailure: (message) => this.showErrors([{ message }]),
     });
     this.chooser = new Chooser(library, { onChoose: (name) => this.choose(name) });
@@ -130,11 +130,16 @@ export class Playground {
     await this.saveAddress({ isNewEntry: true });
   }
 
-  showFinished(scenario) {
+  showFinished(scenario, { can_fix }) {
     this.panels.show(scenario);
+    if (!can_fix) return;
+
     offerFixes(byId("fixes"), {
       test: () => this.results.testFixes(),
-      onApply: (text) => this.enqueue(() => this.rewrite(text)),
+      onApply: ({ name, text }) => {
+        this.enqueue(() => this.rewrite(text));
+        byId("solution").textContent = `With the fix: ${name}`;
+      },
     });
   }
 

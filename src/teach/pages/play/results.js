@@ -33,7 +33,7 @@ export class Results {
   /** The request that the engine is working on, or null if it finished or was superseded. */
   activeRequest = null;
 
-  /** Calls `onFinished(scenario)` after a full run and `onFailure(message)` if a run fails. */
+  /** Calls `onFinished(scenario, validation)` after a full run, and `onFailure(message)` if a run fails. */
   constructor(engine, { onFinished, onFailure }) {
     this.engine = engine;
     this.onFinished = onFinished;
@@ -61,6 +61,13 @@ export class Results {
 
   /** Runs a validated scenario, or shows a Run button if it's expected to be slow. */
   start(scenario, validation) {
+    // A canceled search or a rejected change leaves the results as valid as they were.
+    if (this.shown?.scenario === scenario && this.shown.isFinal) {
+      this.finish();
+      this.onFinished(scenario, validation);
+      return;
+    }
+
     const estimatedSeconds = (validation.operations * FIRST_TRIALS) / OPERATIONS_PER_SECOND;
     const run = () => this.run(scenario, validation);
     if (estimatedSeconds < MAX_AUTORUN_SECONDS) {
@@ -109,8 +116,9 @@ export class Results {
       for (const id of REPORT_PARTS) showExcerpt(byId(id), results.report[id]);
     }
 
+    this.shown.isFinal = true;
     this.finish();
-    this.onFinished(scenario);
+    this.onFinished(scenario, validation);
   }
 
   finish() {
@@ -139,7 +147,11 @@ export class Results {
    */
   async ask(request, state, text) {
     const progress = h("progress", { max: 100, "aria-label": text });
-    const onclick = () => this.engine.stop();
+    const onclick = () => {
+      this.engine.stop();
+      // The button is about to disappear.
+      byId("state").focus({ preventScroll: true });
+    };
     const cancel = h("button", { type: "button", id: "cancel", onclick }, "Cancel");
     setState(state, text, progress, cancel);
 

@@ -192,9 +192,11 @@ export class LiveMap extends WorldMap {
   /** Creates a pin's SVG element, with one icon per store group. */
   dot(painted) {
     const { pin } = painted;
-    const element = super.dot({ ...painted, label: this.describe(pin) });
+    const element = super.dot(painted);
     const target = element.querySelector(".target");
-    element.replaceChildren();
+    // An ARIA label would have to repeat the pin's visible text, which is only version numbers.
+    pin.title = s("title", {}, this.describe(pin));
+    element.replaceChildren(pin.title);
 
     const dx = pin.truePosition.x - pin.x;
     const dy = pin.truePosition.y - pin.y;
@@ -211,7 +213,6 @@ export class LiveMap extends WorldMap {
       return this.storeShape(element, group, x);
     });
     element.append(target);
-    pin.element = element;
     return element;
   }
 
@@ -237,7 +238,7 @@ export class LiveMap extends WorldMap {
     for (const pin of this.pins) {
       pin.fault?.setAttribute("class", faulty.has(pin.index) ? "fault active" : "fault");
       for (const store of pin.shapes ?? []) this.showStore(store, t);
-      pin.element?.setAttribute("aria-label", this.describe(pin));
+      pin.title?.replaceChildren(this.describe(pin));
     }
   }
 

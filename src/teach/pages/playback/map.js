@@ -195,13 +195,12 @@ export class WorldMap {
   }
 
   /** Creates a pin element that contains only a hit target. Subclasses add the visible shapes. */
-  dot({ pin, r, look, label }) {
+  dot({ pin, r, look }) {
     const attributes = {
       class: `pin ${look}`,
       "data-location": pin.name,
       role: "button",
       tabindex: pin.name === this.cursor ? 0 : -1,
-      "aria-label": label,
       transform: translation(pin.x, pin.y),
       onpointerenter: () => this.look(pin.name),
       onpointerleave: () => this.look(null),

@@ -13,6 +13,7 @@ use edgelag_scenario::{Scenario, quoted};
 
 use super::edit::Settings;
 use super::field::{Field, PEAK};
+use super::has_one_configuration;
 use super::slo::Slo;
 
 /// The name of the fault that the builder adds. Results quote it, so it matches the control's
@@ -80,9 +81,7 @@ impl Design {
     /// exactly one configuration and one namespace, and `text` itself defines that namespace and a
     /// client group.
     pub(super) fn from_scenario(scenario: &Scenario, text: &str) -> Option<Design> {
-        // A fault that is tried at several start times makes a case for each.
-        let all = 0..scenario.cases.len();
-        if all.len() > 1 && !scenario.any_of.iter().any(|group| group.cases == all) {
+        if !has_one_configuration(scenario) {
             return None;
         }
         let case = scenario.cases.first()?;

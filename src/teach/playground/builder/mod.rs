@@ -83,6 +83,21 @@ pub(super) fn cities() -> Vec<Location> {
         .collect()
 }
 
+/// Returns true if `scenario` has no variants or sweep, so that an edit to its text takes effect.
+pub(super) fn has_one_configuration(scenario: &Scenario) -> bool {
+    // A fault that is tried at several start times makes a case for each.
+    let all = 0..scenario.cases.len();
+    all.len() == 1 || scenario.any_of.iter().any(|group| group.cases == all)
+}
+
+/// Drops the advice in a summary `line` that names a flag or the trial count, which have no control.
+pub(super) fn without_advice(line: &str) -> String {
+    let is_advice = |clause: &&str| clause.contains("--effort") || clause.contains("`trials`");
+    line.split("; ")
+        .filter(|clause| !is_advice(clause))
+        .join("; ")
+}
+
 /// Builds the controls for `scenario`, whose TOML source is `text`. Returns an empty list if the
 /// builder can't represent the scenario, such as one with multiple cases or namespaces.
 pub(super) fn controls(scenario: &Scenario, text: &str) -> Vec<Control> {
@@ -156,7 +171,7 @@ pub(super) fn solve(
     Ok(SolveResult {
         control: field.label(),
         choice: results.solved().pop().and_then(|solved| solved.text),
-        verdict: summary.lines.into_iter().next(),
+        verdict: summary.lines.first().map(|line| without_advice(line)),
     })
 }
 

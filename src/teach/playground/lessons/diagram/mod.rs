@@ -29,6 +29,8 @@ pub(crate) struct DiagramSpec {
     broken: String,
     /// The callout once it doesn't.
     fixed: String,
+    /// The callout if the marked read is fine only because the write that it misses is unconfirmed.
+    early: Option<String>,
     pub(super) plot: PlotSpec,
 }
 

@@ -135,7 +135,12 @@ pub(in crate::playground::lessons) fn draw_timeline(
         lane: lanes.len(),
         at: scene.position(record.started_at),
         look,
-        text: spec.callout_text(look),
+        text: match &spec.early {
+            Some(text) if look == Look::Ok && scene.misses_unconfirmed_write(&record) => {
+                text.clone()
+            }
+            _ => spec.callout_text(look),
+        },
         responses,
     };
     lanes.extend(
@@ -245,6 +250,13 @@ impl<'a> Scene<'a> {
         updates.collect()
     }
 
+    fn misses_unconfirmed_write(&self, read: &Record) -> bool {
+        let writes = writes(&self.traced.history, NAMESPACE);
+        writes
+            .iter()
+            .any(|write| write.started_at < read.started_at && write.version() > read.version())
+    }
+
     fn write_lane(&self) -> Option<Lane> {
         let mut marks = Vec::new();
         for write in writes(&self.traced.history, NAMESPACE) {
@@ -350,9 +362,11 @@ impl<'a> Scene<'a> {
                     "kept".to_owned(),
                 ),
             ];
+            let deleted = replaced_at + keep..Time::NEVER;
+            let deleted = self.span(deleted, Look::Fault, "deleted".to_owned());
             spans.iter().any(Option::is_some).then(|| Lane {
                 role: format!("{name} {label}"),
-                spans: spans.into_iter().flatten().collect(),
+                spans: spans.into_iter().flatten().chain(deleted).collect(),
                 ..Lane::default()
             })
         });
@@ -442,11 +456,19 @@ impl<'a> Scene<'a> {
         let [ok, anomaly] = &self.spec.outcomes;
         let mut legend = vec![counted(Look::Anomaly, anomaly), counted(Look::Ok, ok)];
         if count(Look::Error) > 0 {
-            legend.push(counted(Look::Error, "errors"));
+            legend.push(counted(Look::Error, "failed requests"));
         }
         if self.spec.roles.writes.is_some() {
             legend.push(named(Look::Current, "up to date"));
             legend.push(named(Look::Outdated, "out of date"));
+        }
+        for lane in lanes.iter().filter(|_| self.counter.is_some()) {
+            let ends = |span: &Span| format!("{} has reached {}", lane.location, span.label);
+            legend.extend(
+                lane.spans
+                    .last()
+                    .map(|span| named(Look::Current, &ends(span))),
+            );
         }
         if !callout.responses.is_empty() {
             legend.push(named(Look::Response, "responds to the read"));

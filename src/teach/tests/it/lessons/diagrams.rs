@@ -145,3 +145,23 @@ fn lesson_9_counts_match_hand_calculation() {
         }
     }
 }
+
+/// The lesson says that a faster failover loses the same orders, so the picture must not improve.
+#[test]
+#[ignore = "slow"]
+fn lesson_12_faster_failover_keeps_the_anomaly() {
+    let diagram = diagram(lesson(12), &["2 s", "200 ms", "at once"]);
+    assert_eq!(diagram["callout"]["look"], "anomaly");
+}
+
+/// Under any rule, the counter can't be ahead of the six likes that were sent by then.
+#[test]
+#[ignore = "slow"]
+fn lesson_8_counts_only_the_likes_since_the_start() {
+    for choice in &lesson(8).controls[0].choices {
+        let diagram = diagram(lesson(8), &[&choice.label]);
+        let last = items(&items(&diagram, "lanes")[0], "spans").last().unwrap();
+        let count: u32 = last["label"].as_str().unwrap().parse().unwrap();
+        assert!((4..=6).contains(&count), "{}: {count}", choice.label);
+    }
+}

@@ -248,3 +248,12 @@ fn fixes_are_editable_scenarios() {
         "On"
     ));
 }
+
+/// A sweep would override the fix in the scenario's text, and the button would do nothing.
+#[test]
+fn sweep_gets_no_fixes() {
+    let text = format!("sweep.ttl = ['5s', '10s']\n{QUICKSTART}");
+    let ask = |request| send_request(&json!({ "request": request, "name": "mine", "text": text }));
+    assert_eq!(ask("check")["can_fix"], false);
+    assert!(expect_str(&ask("fixes")["failure"]).contains("sweep"));
+}
