@@ -9,7 +9,15 @@ permissions:
 defaults:
   run: { shell: bash }
 jobs:
+  version:
+    runs-on: ubuntu-24.04
+    steps:
+      - uses: actions/checkout@v5
+      - if: github.ref_type == 'tag'
+        run: tools/release/check-version.sh "$GITHUB_REF_NAME"
+
   notices:
+    needs: version
     runs-on: ubuntu-24.04
     steps:
       - uses: actions/checkout@v5
@@ -51,7 +59,10 @@ jobs:
         run: |
           python -m pip install dist/*.whl pandas matplotlib
           python examples/stale_by_ttl.py
-      - run: tools/release/archive.sh "$BINARY" ${{ matrix.target }} dist
+      - name: Pack and test the archive
+        run: |
+          archive=$(tools/release/archive.sh "$BINARY" ${{ matrix.target }} dist)
+          tools/release/smoke-test.sh "$archive"
       - uses: actions/upload-artifact@v4
         with: { name: "dist-${{ matrix.target }}", path: dist }
       - uses: actions/upload-artifact@v4
@@ -77,6 +88,7 @@ jobs:
         with: { name: dist-npm, path: dist }
 
   crates:
+    needs: version
     runs-on: ubuntu-24.04
     steps:
       - uses: actions/checkout@v5
