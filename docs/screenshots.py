@@ -1,45 +1,41 @@
-"""Takes the README's light and dark report screenshots. Requires Chromium.
+"""Takes the README's light and dark screenshots of a lesson. Requires what the browser tests do.
 
 Rendering varies across browser versions, so comparing pixels can't detect an outdated screenshot.
-Instead, a sidecar file records the source page's hash.
+Instead, a sidecar file records a hash of the sources that the picture comes from.
 """
 
 import hashlib
+import os
 import subprocess
+from pathlib import Path
 
-# Just wide enough to fit the table beside the map, and cropped below the request path.
-WIDTH, HEIGHT = 1260, 880
-# Maps each file name to Chromium's `preferredColorScheme` value.
-SCHEMES = {"report-dark.png": 0, "report-light.png": 1}
-FINGERPRINT = "report.sha256"
+DOCS = Path(__file__).resolve().parent
+NAMES = ["lesson-dark.png", "lesson-light.png"]
+FINGERPRINT = "lesson.sha256"
+# Relative to src/teach. A test checks the lesson's numbers against the simulation.
+SOURCES = ["lessons/01-*/*", "pages/play/lesson*", "playground/lessons/diagram/*"]
 
 
 def files(directory):
     """Returns the screenshot paths in `directory`."""
-    return [directory / name for name in SCHEMES]
+    return [directory / name for name in NAMES]
 
 
-def fingerprint(page):
-    return hashlib.sha256(page.read_bytes()).hexdigest() + "\n"
+def fingerprint():
+    teach = DOCS.parent / "src/teach"
+    paths = sorted(path for pattern in SOURCES for path in teach.glob(pattern))
+    return hashlib.sha256(b"".join(path.read_bytes() for path in paths)).hexdigest() + "\n"
 
 
-def are_current(page, directory):
-    """Returns whether the screenshots in `directory` were taken from this version of `page`."""
+def are_current(directory):
+    """Returns whether the screenshots in `directory` were taken from today's sources."""
     hash_file = directory / FINGERPRINT
-    return hash_file.exists() and hash_file.read_text() == fingerprint(page)
+    return hash_file.exists() and hash_file.read_text() == fingerprint()
 
 
-def take(page, directory):
-    """Captures `page` in both color schemes, overwriting the screenshots in `directory`."""
-    for name, scheme in SCHEMES.items():
-        options = [
-            "--headless",
-            "--no-sandbox",
-            "--hide-scrollbars",
-            "--force-device-scale-factor=1.5",
-            f"--window-size={WIDTH},{HEIGHT}",
-            f"--blink-settings=preferredColorScheme={scheme}",
-            f"--screenshot={directory / name}",
-        ]
-        subprocess.run(["chromium", *options, page.as_uri()], check=True, capture_output=True)
-    (directory / FINGERPRINT).write_text(fingerprint(page))
+def take(binary, directory):
+    """Captures the lesson in both color schemes, overwriting the screenshots in `directory`."""
+    environment = {**os.environ, "EDGELAG": str(binary)}
+    command = ["node", DOCS / "screenshots.mjs", directory]
+    subprocess.run(command, env=environment, check=True, stdout=subprocess.DEVNULL)
+    (directory / FINGERPRINT).write_text(fingerprint())

@@ -206,15 +206,13 @@ def update_charts(write):
     return outdated
 
 
-def update_screenshots(write):
+def update_screenshots(binary, write):
     """Returns the outdated screenshots, and retakes them if `write` is set."""
-    # `update_pages` generated this report by running the README's first command.
-    report = WORK_ROOT / "README/results/quickstart/report.html"
-    if screenshots.are_current(report, IMAGES):
+    if screenshots.are_current(IMAGES):
         return []
 
     if write:
-        screenshots.take(report, IMAGES)
+        screenshots.take(binary, IMAGES)
     return screenshots.files(IMAGES)
 
 
@@ -232,7 +230,7 @@ def main():
     shutil.rmtree(WORK_ROOT, ignore_errors=True)
     outdated = update_pages(options.edgelag.resolve(), write)
     outdated += update_charts(write)
-    outdated += update_screenshots(write)
+    outdated += update_screenshots(options.edgelag.resolve(), write)
 
     for path in outdated:
         print(f"{'updated' if write else 'out of date'}: {path.relative_to(ROOT)}")
