@@ -173,6 +173,15 @@ fn draining_quota_fails_at_any_rate() {
     }
 }
 
+/// A second's tokens drain in the first 5 s of the peak, and then a sixth of the reads fail. The
+/// bucket empties in the window, which is enough to fail, so the value is only a lower bound.
+#[test]
+#[ignore = "slow"]
+fn quota_that_drains_within_seconds_fails() {
+    let text = draining_quota(30_000).replace("3000000/min", "50000/s");
+    assert_verdict(&text, "", "fail", 0.01..=1.0 / 6.0);
+}
+
 /// The peak leaves (520 − 400)/s × 20 s = 2,400 requests, which drain at 140/s.
 #[test]
 #[ignore = "slow"]

@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 
-use edgelag_base::Time;
+use edgelag_base::{Duration, Time};
 use edgelag_model::case::Plateau;
 
 use super::Merge;
@@ -23,21 +23,39 @@ pub enum Transient {
     RefillingQuota,
 }
 
+impl Transient {
+    /// Returns true if this transient, lasting for `times`, keeps `window` from being steady.
+    fn affects(self, window: &Range<Time>, times: &Range<Time>) -> bool {
+        /// A bucket also drains and refills in a steady state, but one that began to at the last change
+        /// has been at it for this long when the window starts.
+        const MIN_DRIFT: Duration = Duration::from_secs(1);
+        /// Missing the throttling in this fraction of a window lowers its error rate by as much.
+        const TOLERANCE: f64 = 0.02;
+
+        match self {
+            Transient::Timer => times.start < window.end && window.start < times.end,
+            // Backlogs come and go, so only one that spans the window matters.
+            Transient::LinkBacklog => times.start <= window.start && window.end <= times.end,
+            // A bucket that runs out in the window throttles only the rest of it.
+            Transient::DrainingQuota | Transient::RefillingQuota => {
+                times.start <= window.start
+                    && times.end.since(times.start) >= MIN_DRIFT
+                    && times.end.since(window.start)
+                        > window.end.since(window.start).mul_f64(TOLERANCE)
+            }
+        }
+    }
+}
+
 /// The transients in a trial, each with the position of its plateau.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Transients(BTreeSet<(usize, Transient)>);
 
 impl Transients {
-    /// Notes a `transient` that lasts for `times` in the shortened case. A timer matters in any part
-    /// of a window. Backlogs and bursts come and go, so they matter only if they span one.
+    /// Notes a `transient` that lasts for `times` in the shortened case.
     pub(crate) fn note(&mut self, plateaus: &[Plateau], transient: Transient, times: Range<Time>) {
         for (position, Plateau { window, .. }) in plateaus.iter().enumerate() {
-            let matters = if transient == Transient::Timer {
-                times.start < window.end && window.start < times.end
-            } else {
-                times.start <= window.start && window.end <= times.end
-            };
-            if matters {
+            if transient.affects(window, &times) {
                 self.0.insert((position, transient));
             }
         }

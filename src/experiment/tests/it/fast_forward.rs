@@ -318,6 +318,20 @@ fn draining_quota_is_not_steady() {
     assert_eq!(results.get(ERRORS), Err(UNSTEADY));
 }
 
+/// The peak's 2,000 reads/s empty a second's tokens after 1.2 to 9 s, and from then on the excess
+/// fails. Whether that is before, in, or after the window, the trials must not show a lower rate.
+#[test]
+fn quota_that_empties_in_the_window_is_not_understated() {
+    for limit in (1_100..=1_800).step_by(50) {
+        let store = format!(r#"quota.reads = "{limit}/s""#);
+        let results = Results::new(shortened(&single_replica(&store, DOUBLED)));
+
+        let excess = 1.0 - f64::from(limit) / 2_000.0;
+        let high = results.range(ERRORS).map_or(1.0, |(_, high)| high);
+        assert!(high > 0.9 * excess, "{limit}/s: {high} for {excess}");
+    }
+}
+
 /// At 102%, the wait reaches 18 s by the end of the peak, but is about 50 ms in the window.
 #[test]
 fn slowly_growing_queue_is_not_steady() {
