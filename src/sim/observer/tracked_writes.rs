@@ -224,6 +224,15 @@ impl TrackedWrites {
         self.active.contains_key(&key)
     }
 
+    /// Counts the tracked writes to `key` that some replica lacks at `now`.
+    pub(super) fn backlog(&self, key: KeyId, now: Time) -> usize {
+        let active = self.active.get(&key).into_iter();
+        active
+            .flat_map(ActiveWrites::iter)
+            .filter(|&index| !self[index].is_applied(now))
+            .count()
+    }
+
     /// Returns the indices of the committed writes to `key` that are being actively tracked.
     pub(super) fn committed_writes(&self, key: KeyId) -> &[u32] {
         self.active

@@ -35,8 +35,9 @@ impl Observers {
 
         let sampling_weight = trial.weight(namespace, write.key, now);
         let random_bits = StreamLabel::Sample.nth(write.stream, 1).bits();
-        let Some(observed) =
-            ObservationWeight::select(trial, now, sampling_weight, fraction, random_bits)
+        let selected =
+            ObservationWeight::select(trial, now, sampling_weight, fraction, random_bits);
+        let Some(observed) = selected.and_then(|all| self.thin(view, namespace, &write, all))
         else {
             return;
         };
@@ -50,6 +51,34 @@ impl Observers {
         let tracked_writes = &mut self.tracked_writes[namespace];
         let index = tracked_writes.insert(tracked);
         tracked_writes.activate(index);
+    }
+
+    /// Tracks fewer of a key's writes, with more weight, the more of them are still on their way to
+    /// the replicas. Every change to the key checks them all, so a backlog would take quadratic time.
+    fn thin(
+        &self,
+        view: &TrialView,
+        namespace: NamespaceIx,
+        write: &StartedWrite,
+        observed: ObservationWeight,
+    ) -> Option<ObservationWeight> {
+        /// The tracked fraction halves each time that the backlog grows by this many tracked writes.
+        const WRITES_PER_HALVING: usize = 128;
+
+        let visibility = &view.groups[namespace].spec.visibility;
+        if visibility.observed_fraction.is_some() {
+            return Some(observed);
+        }
+
+        let backlog = self.tracked_writes[namespace].backlog(write.key, view.context.now());
+        let stride = 2_u64.saturating_pow((backlog / WRITES_PER_HALVING) as u32);
+        let random_bits = StreamLabel::Sample.nth(write.stream, 2).bits();
+        random_bits
+            .is_multiple_of(stride)
+            .then(|| ObservationWeight {
+                weight: observed.weight.saturating_mul(stride),
+                ..observed
+            })
     }
 
     /// Updates a key's tracked writes after a replica applies a version, and schedules any

@@ -11,7 +11,7 @@ use edgelag_model::case::{
     TimeGrid, UnknownPhase,
 };
 use edgelag_model::workload::OpKind::{self, Read, Write};
-use edgelag_sim::counters::TrialResult;
+use edgelag_sim::counters::{TrialResult, WeightSums};
 use edgelag_sim::{Execution, run_trial};
 use edgelag_stats::IntervalEstimate;
 use edgelag_test_support::generator::{Feature, Scenarios};
@@ -488,4 +488,35 @@ fn phases_add_up_in_both_execution_modes() {
         incident_ops > 2_000,
         "only {incident_ops} operations met an incident"
     );
+}
+
+/// The backup gets none of a hot key's 2,000 writes until the link returns, so their staleness is
+/// uniform over the fault's 100 s. Tracking them all would take quadratic time.
+#[test]
+#[ignore = "slow"]
+fn backlog_of_a_hot_key_is_tracked_in_part_without_bias() {
+    let scenario = load(indoc! {r#"
+        duration = "120s"
+        trials = 200
+        namespace.kv = { keys = 1, replicas = ["IAD", "EWR"], replication = "primary-backup" }
+        client.writer = { at = "IAD", writes = "20/s" }
+        client.reader = { at = "EWR", reads = "1/s" }
+        fault.cut = { what.link-down = { from = "IAD", to = "EWR" }, start = "10s", for = "100s" }
+    "#});
+    let cases = lab::run_cases(&scenario);
+
+    let trials = cases[0].trials.iter();
+    let weight = WeightSums::typical(trials.map(|trial| trial.namespaces[0].tracked_weights));
+    assert!(weight > 4.0, "{weight}");
+
+    let summary = experiment::summarize(&cases);
+    let during = kv_in(Stage::During);
+    for (stat, seconds) in [(Stat::Mean, 50.0), (Stat::P50, 50.0), (Stat::P90, 90.0)] {
+        let metric = MetricKey {
+            stat,
+            ..MetricKey::MAX_STALENESS
+        };
+        let staleness = estimate(&summary.cases()[0], &during, metric);
+        assert_near(staleness, seconds, 1.0);
+    }
 }
