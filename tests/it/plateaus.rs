@@ -245,3 +245,31 @@ fn sample_of_a_day_measures_each_busiest_hour() {
     "#};
     assert_verdict(text, "", "pass", 0.6..=0.645);
 }
+
+/// The recovery lasts 5 s, and its end reaches into the last plateau. No copy of that window falls in
+/// it, so each of its writes is evidence.
+#[test]
+#[ignore = "slow"]
+fn short_recovery_bounds_its_error_rate() {
+    let text = indoc! {r#"
+        require = ["error_rate < 1%", "utilization < 90%"]
+        fault.region = { what.site-down = { at = "us-west-2", clients = "next-nearest" }, for = "20min" }
+
+        [namespace.db]
+        keys = 10_000_000
+        replicas = ["us-east-1", "us-west-2"]
+        replication = "multi-primary"
+        machines = 6
+        concurrency = 8
+        service.exponential.mean = "1ms"
+
+        [client.app]
+        at = ["us-east-1", "us-west-2"]
+        reads = "40000/s"
+        writes = "1000/s"
+        timeout = "1s"
+        retries = { retries = 2, backoff = "100ms", budget = "10%" }
+    "#};
+    // Half of the requests fail for the second that it takes to notice, out of 1,200 s.
+    assert_verdict(text, "", "pass", 0.0003..=0.0006);
+}

@@ -305,13 +305,14 @@ impl<'a> PhaseTrials<'a> {
         } else {
             sample
         };
-        let sample = sample
-            .during(self.seconds() / case.plan.duration.since(case.plan.warmup).as_secs_f64());
+        let total = case.plan.duration.since(case.plan.warmup).as_secs_f64();
+        let Some(skip) = &case.plan.fast_forward else {
+            return sample.during(self.seconds() / total).in_stage(phase.stage);
+        };
 
-        match &case.plan.fast_forward {
-            Some(skip) => sample
-                .with_weights(skip.weights(self.bins.iter().map(|&bin| self.grid.bin_times(bin)))),
-            None => sample.in_stage(phase.stage),
-        }
+        // The phase has only whole copies of a window, which can add up to less than its length.
+        let counted = self.trials().measured_seconds()[0];
+        let weights = skip.weights(self.bins.iter().map(|&bin| self.grid.bin_times(bin)));
+        sample.during(counted / total).with_weights(weights)
     }
 }

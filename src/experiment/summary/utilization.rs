@@ -8,7 +8,7 @@
 use std::ops::Range;
 
 use edgelag_base::StationIx;
-use edgelag_model::case::{Stage, TimeGrid};
+use edgelag_model::case::{Plateau, Stage, TimeGrid};
 use edgelag_sim::counters::StationCounters;
 use edgelag_stats::{IntervalEstimate, TrialEstimate, estimate_ratio};
 
@@ -96,15 +96,13 @@ impl<'a> LoadSeries<'a> {
                 .sample
                 .iter()
                 .flat_map(|sample| &sample.periods);
-            let period = periods.find(|period| period.times.contains(&grid.bin_times(bin).start));
+            let start = grid.bin_times(bin).start;
+            let period = periods.find(|period| period.times.contains(&start));
             sum.length += length;
-            let repeats = trials
-                .case
-                .plan
-                .fast_forward
-                .as_ref()
-                .map_or(1.0, |skip| skip.weights([grid.bin_times(bin)]).time.typical);
-            sum.weighted_length += length * period.map_or(repeats, |period| period.weight as f64);
+            let skip = trials.case.plan.fast_forward.as_ref();
+            let plateau = skip.and_then(|skip| Some(&skip.plateaus[skip.plateau_at(start)?]));
+            let repeats = plateau.map_or(1, Plateau::repeats);
+            sum.weighted_length += length * period.map_or(repeats, |period| period.weight) as f64;
 
             for load in trial_counters.iter().map(|counters| counters.bins[bin]) {
                 sum.busy += load.busy as f64 / servers / trial_count;

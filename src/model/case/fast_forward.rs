@@ -51,6 +51,16 @@ impl Plateau {
         self.times.end.since(self.times.start).as_nanos() / self.window_length().as_nanos()
     }
 
+    /// Returns how many whole copies of the window a `period` of true time gets. Each copy goes to
+    /// the period in which it ends.
+    pub fn copies_in(&self, period: Range<Time>) -> u64 {
+        let up_to = |time: Time| {
+            let elapsed = time.min(self.times.end).since(self.times.start);
+            elapsed.as_nanos() / self.window_length().as_nanos()
+        };
+        up_to(period.end) - up_to(period.start)
+    }
+
     pub fn window_length(&self) -> Duration {
         self.window.end.since(self.window.start)
     }
@@ -90,20 +100,25 @@ impl FastForward {
 
     /// Returns how many times the operations in some `periods` of true time are counted.
     pub fn weights(&self, periods: impl IntoIterator<Item = Range<Time>>) -> TypicalWeights {
-        let (mut seconds, mut simulated, mut weighted) = (0.0, 0.0, 0.0);
+        let mut kept = Duration::ZERO;
+        let mut copies = vec![0; self.plateaus.len()];
         for period in periods {
-            let mut kept = period.end.since(period.start).as_secs_f64();
-            seconds += kept;
-
-            for plateau in &self.plateaus {
+            let mut skipped = Duration::ZERO;
+            for (plateau, copies) in self.plateaus.iter().zip(&mut copies) {
                 let start = period.start.max(plateau.times.start);
-                let overlap = period.end.min(plateau.times.end).since(start).as_secs_f64();
-                kept -= overlap;
-                simulated += overlap / plateau.repeats() as f64;
-                weighted += overlap * plateau.repeats() as f64;
+                skipped += period.end.min(plateau.times.end).since(start);
+                *copies += plateau.copies_in(period.clone());
             }
-            simulated += kept;
-            weighted += kept;
+            kept += period.end.since(period.start + skipped);
+        }
+
+        let kept = kept.as_secs_f64();
+        let (mut seconds, mut simulated, mut weighted) = (kept, kept, kept);
+        for (plateau, copies) in self.plateaus.iter().zip(copies) {
+            let (window, copies) = (plateau.window_length().as_secs_f64(), copies as f64);
+            seconds += window * copies;
+            simulated += window * copies.min(1.0);
+            weighted += window * copies * copies;
         }
 
         TypicalWeights {

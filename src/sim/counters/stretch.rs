@@ -173,7 +173,7 @@ impl<'a> Stretch<'a> {
             let mut copies = vec![0; counters.segments.len()];
             for bin in self.grid.bins_in(plateau.times.clone()) {
                 if let Some(segment) = self.grid.bin_segment(bin) {
-                    copies[segment] += self.bins[bin].count(1);
+                    copies[segment] += plateau.copies_in(self.grid.bin_times(bin));
                 }
             }
             for (segment, copies) in counters.segments.iter_mut().zip(copies) {

@@ -413,3 +413,23 @@ fn staleness_is_unknown_once_a_queue_rejects_writes() {
         Err(missed_writes)
     );
 }
+
+/// A period can't have more or less evidence than the copies of a window that it was given.
+#[test]
+fn weights_match_the_copies_in_any_period() {
+    let case = shortened(&single_replica("", DOUBLED));
+    let fast_forward = case.plan.fast_forward.as_ref().unwrap();
+    let plateau = &fast_forward.plateaus[1];
+    let window = plateau.window_length();
+
+    for copies in [0, 1, 7, plateau.repeats() as u32 - 1] {
+        let end = plateau.times.start + window * copies + window.half();
+        let period = plateau.times.start.earlier_by(window.half())..end;
+        assert_eq!(plateau.copies_in(period.clone()), u64::from(copies));
+
+        let copies = f64::from(copies);
+        let expected = (0.5 + copies * copies) / (0.5 + copies);
+        let weight = fast_forward.weights([period]).time.typical;
+        assert!((weight - expected).abs() < 1e-6, "{weight} for {copies}");
+    }
+}
