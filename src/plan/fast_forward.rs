@@ -155,7 +155,9 @@ fn steady_periods(case: &Case, settling: Settling) -> Vec<SteadyPeriod> {
             continue;
         }
 
-        let growth = SETTLING_GROWTH.pow(settling.steps(stage).into());
+        let Some(growth) = SETTLING_GROWTH.checked_pow(settling.steps(stage).into()) else {
+            continue;
+        };
         let head = settled_at.since(from) * growth;
         let tail = request_time(case, !faults.is_empty()).max(MIN_EDGE * growth);
         periods.push(SteadyPeriod {

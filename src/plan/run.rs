@@ -132,7 +132,12 @@ fn choose_shortcut(
 /// Plans to fast-forward `case`, unless that is impossible or saves too little.
 fn shorten(case: &Case, unplanned: &UnplannedCase, settling: Settling) -> Option<FastForward> {
     let short = fast_forward::plan(case, unplanned, settling)?;
-    (MIN_SAVING * first_round_budgets(&short.case) <= first_round_budgets(case)).then_some(short)
+
+    // Once the stages that needed longer run in full, only plateaus that proved steady are left.
+    let mut stages = short.plateaus.iter().map(|plateau| plateau.stage);
+    let is_proven = settling != Settling::default() && stages.all(|at| settling.steps(at) == 0);
+    let saves_enough = MIN_SAVING * first_round_budgets(&short.case) <= first_round_budgets(case);
+    (is_proven || saves_enough).then_some(short)
 }
 
 /// Predicts the cost of the smallest first round that simulates all of `case`, in default budgets.

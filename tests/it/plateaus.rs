@@ -273,3 +273,25 @@ fn short_recovery_bounds_its_error_rate() {
     // Half of the requests fail for the second that it takes to notice, out of 1,200 s.
     assert_verdict(text, "", "pass", 0.0003..=0.0006);
 }
+
+/// Reads that started on the slow disk keep its workers busy for minutes after the fault, so only the
+/// time before it can be skipped. In the fault, 200 clients wait 15 s for every fifth read.
+#[test]
+#[ignore = "slow"]
+fn steady_time_before_an_unsteady_incident_is_still_skipped() {
+    let text = indoc! {r#"
+        client.workers = { at = "IAD", arrivals.closed = { clients = 200, think = "1ms" }, timeout = "15s" }
+        fault.disk = { what.site-slow = { at = "IAD.5", factor = 100000 }, for = "5min" }
+
+        [namespace.db]
+        system = "postgres-async"
+        keys = 1_000_000
+        replicas = { IAD = 6 }
+        replication.primary-backup.read_from = "random-backup"
+        concurrency = 96
+    "#};
+    let results = run(text, "").to_string();
+
+    assert!(results.contains("of each trial sampled"), "{results}");
+    assert!(results.contains("Throughput is 53/s"), "{results}");
+}

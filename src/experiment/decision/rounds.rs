@@ -179,13 +179,17 @@ impl InterimResult {
             return None;
         }
 
-        let mut methods = Vec::from_iter(longer.map(Method::FastForward));
+        let unskipped = self.skipped_time.without_unsteady_plateaus(settling);
+        let unskipped = unskipped.filter(|_| !needs_all_time);
+        let mut methods = Vec::from_iter(unskipped.map(Method::FastForward));
+        methods.push(Method::Full);
+
         let position = if needs_all_time || lacks_values {
-            0
-        } else {
             methods.len()
+        } else {
+            0
         };
-        methods.insert(position, Method::Full);
+        methods.splice(position..position, longer.map(Method::FastForward));
         let switched = methods
             .into_iter()
             .find_map(|method| replanner.switch(case, method, trials.affordable_trial_count()))?;

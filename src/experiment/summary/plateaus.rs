@@ -198,12 +198,20 @@ impl SkippedTime {
 
     /// Returns how long to let the system settle next time, if `current` was too short.
     pub(crate) fn longer_settling(&self, current: Settling) -> Option<Settling> {
+        self.unsettled_stage().map(|stage| current.longer(stage))
+    }
+
+    /// Returns a settling that skips only what came before the first plateau that wasn't steady, if
+    /// that shows as much as a full trial would.
+    pub(crate) fn without_unsteady_plateaus(&self, current: Settling) -> Option<Settling> {
+        let stage = self.unsettled_stage().filter(|_| !self.misses_writes())?;
+        Some(current.never_from(stage))
+    }
+
+    fn unsettled_stage(&self) -> Option<Stage> {
         match &self.unsteady {
-            Some(plateau) => Some(current.longer(plateau.stage)),
-            None if self.recovers_in_plateau && self.misses_writes_from.is_none() => {
-                Some(current.longer(Stage::After))
-            }
-            None => None,
+            Some(plateau) => Some(plateau.stage),
+            None => (self.recovers_in_plateau && !self.misses_writes()).then_some(Stage::After),
         }
     }
 }

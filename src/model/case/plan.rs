@@ -80,7 +80,18 @@ impl Settling {
     /// Gives the plateaus in `stage` longer once more.
     #[must_use]
     pub fn longer(mut self, stage: Stage) -> Settling {
-        *self.steps_mut(stage) += 1;
+        *self.steps_mut(stage) = self.steps(stage).saturating_add(1);
+        self
+    }
+
+    /// Gives the plateaus in `stage` and all later ones longer than any trial, so none is skipped.
+    #[must_use]
+    pub fn never_from(mut self, stage: Stage) -> Settling {
+        for later in [Stage::Before, Stage::During, Stage::After] {
+            if later >= stage {
+                *self.steps_mut(later) = u8::MAX;
+            }
+        }
         self
     }
 
