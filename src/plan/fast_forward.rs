@@ -24,7 +24,7 @@ pub(crate) fn plan(
     unplanned: &UnplannedCase,
     settling: Settling,
 ) -> Option<FastForward> {
-    if !has_plateaus(case) {
+    if !case.has_incidents() || unsteadiness(case).is_some() {
         return None;
     }
 
@@ -49,8 +49,39 @@ pub(crate) fn plan(
     })
 }
 
-/// Returns true if `case` has incidents, and nothing but them changes over time.
-fn has_plateaus(case: &Case) -> bool {
+/// Something that keeps changing, so that no window can stand for a longer time.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Unsteadiness {
+    Traffic,
+    ColdStart,
+    RandomFaults,
+    LinkFailure,
+    Clocks,
+    PausedStream,
+    Existence,
+    MergedValues,
+    Popularity,
+}
+
+impl Unsteadiness {
+    /// Returns the cause, phrased as a clause to embed in a message.
+    pub fn reason(self) -> &'static str {
+        match self {
+            Self::Traffic => "the traffic keeps changing",
+            Self::ColdStart => "the system starts cold",
+            Self::RandomFaults => "faults start at random",
+            Self::LinkFailure => "the longer a link fails, the longer connections back off",
+            Self::Clocks => "clocks drift apart",
+            Self::PausedStream => "a paused change stream delivers all of its changes at once",
+            Self::Existence => "writes and deletes change which keys exist",
+            Self::MergedValues => "merged values keep growing",
+            Self::Popularity => "the popular keys keep changing",
+        }
+    }
+}
+
+/// Returns the first thing in `case` that changes over time, other than its incidents.
+pub(crate) fn unsteadiness(case: &Case) -> Option<Unsteadiness> {
     let mut streams = case.client_groups.iter().flat_map(|group| &group.streams);
     let has_steady_traffic = streams.all(|stream| match stream.process {
         ArrivalProcess::Steady(_)
@@ -62,45 +93,60 @@ fn has_plateaus(case: &Case) -> bool {
         | ArrivalProcess::Pulses { .. }
         | ArrivalProcess::Replayed(_) => false,
     });
+    if !has_steady_traffic {
+        return Some(Unsteadiness::Traffic);
+    }
+    if case.starts_cold {
+        return Some(Unsteadiness::ColdStart);
+    }
 
-    case.has_incidents()
-        && !case.starts_cold
-        && has_steady_traffic
-        && case.faults.iter().all(can_shorten)
-        && case
-            .namespace_indices()
-            .all(|index| has_steady_data(case, index))
+    let in_faults = case.faults.iter().filter_map(fault_unsteadiness);
+    let in_data = case
+        .namespace_indices()
+        .filter_map(|index| data_unsteadiness(case, index));
+    in_faults.chain(in_data).next()
 }
 
-/// Returns true if a fault's length affects the requests only through the writes that replicas miss.
-fn can_shorten(fault: &Fault) -> bool {
-    let is_scheduled = !matches!(fault.schedule, FaultSchedule::Random { .. });
-    is_scheduled
-        && match &fault.effect {
-            FaultEffect::Site { .. }
-            | FaultEffect::Replicas { .. }
-            | FaultEffect::Slow { .. }
-            | FaultEffect::StoreErrors { .. } => true,
-            // The longer a connection is interrupted, the longer it backs off.
-            FaultEffect::Link { impairment, .. } => {
-                matches!(impairment, LinkImpairment::Slow { .. })
-            }
-            // Clocks drift apart, and a paused stream delivers all of its changes at once.
-            FaultEffect::Clock { .. } | FaultEffect::ChangeStreams { .. } => false,
-        }
+/// Returns `None` if a fault's length affects the requests only through the writes that replicas miss.
+fn fault_unsteadiness(fault: &Fault) -> Option<Unsteadiness> {
+    if matches!(fault.schedule, FaultSchedule::Random { .. }) {
+        return Some(Unsteadiness::RandomFaults);
+    }
+
+    match &fault.effect {
+        FaultEffect::Site { .. }
+        | FaultEffect::Replicas { .. }
+        | FaultEffect::Slow { .. }
+        | FaultEffect::StoreErrors { .. }
+        | FaultEffect::Link {
+            impairment: LinkImpairment::Slow { .. },
+            ..
+        } => None,
+        FaultEffect::Link { .. } => Some(Unsteadiness::LinkFailure),
+        FaultEffect::Clock { .. } => Some(Unsteadiness::Clocks),
+        FaultEffect::ChangeStreams { .. } => Some(Unsteadiness::PausedStream),
+    }
 }
 
-/// Returns true if the same keys exist and are popular at all times, values don't accumulate, and
-/// clocks don't drift.
-fn has_steady_data(case: &Case, index: NamespaceIx) -> bool {
-    let catalog = &case.namespaces[index].catalog;
-    let mut clients = case.clients(index);
+fn data_unsteadiness(case: &Case, index: NamespaceIx) -> Option<Unsteadiness> {
+    let namespace = &case.namespaces[index];
+    let creates_keys =
+        namespace.catalog.existing_fraction() != Probability::ONE && case.write_rate(index) > 0.0;
+    let deletes_keys = case
+        .clients(index)
+        .any(|group| group.mix.fraction(OpKind::Delete) > 0.0);
 
-    (catalog.existing_fraction() == Probability::ONE || case.write_rate(index) == 0.0)
-        && clients.all(|group| group.mix.fraction(OpKind::Delete) == 0.0)
-        && !case.namespaces[index].conflicts.merges()
-        && !catalog.popularity().is_time_varying()
-        && Delays::planned(case, index).clock_drift == Duration::ZERO
+    if creates_keys || deletes_keys {
+        Some(Unsteadiness::Existence)
+    } else if namespace.conflicts.merges() {
+        Some(Unsteadiness::MergedValues)
+    } else if namespace.catalog.popularity().is_time_varying() {
+        Some(Unsteadiness::Popularity)
+    } else if Delays::planned(case, index).clock_drift > Duration::ZERO {
+        Some(Unsteadiness::Clocks)
+    } else {
+        None
+    }
 }
 
 fn active_faults(case: &Case, time: Time) -> impl Iterator<Item = &Fault> {

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use edgelag_model::case::{Case, FastForward, Method, Rounds, SamplingPlan, Settling};
 
 use crate::eligibility::{SamplingObstacle, sampling_obstacle};
-use crate::fast_forward;
+use crate::fast_forward::{self, Unsteadiness};
 use crate::load_conditions::{has_predictable_load, peak_utilization};
 use crate::options::{PlanOptions, Sampling, UnplannedCase};
 use crate::sampling::queues::QueueForecast;
@@ -27,7 +27,11 @@ pub enum PlanError {
     /// Sampling was requested but would give incorrect results.
     CannotSample(SamplingObstacle),
     /// The first round of trials alone would far exceed the compute budget.
-    OverBudget { needed_effort: f64 },
+    OverBudget {
+        needed_effort: f64,
+        /// Why its incidents can't be fast-forwarded, if it has any and they can't.
+        unsteadiness: Option<Unsteadiness>,
+    },
 }
 
 /// What a case's trials leave out, if anything, and how many of them run.
@@ -70,6 +74,7 @@ impl RunPlan {
         if options.is_auto_sized() && needed_effort > options.effort.max(1.0) {
             return Err(PlanError::OverBudget {
                 needed_effort: needed_effort.ceil(),
+                unsteadiness: fast_forward::unsteadiness(case).filter(|_| case.has_incidents()),
             });
         }
         let mut rounds = Rounds::growing(first_round, affordable, options.effort);

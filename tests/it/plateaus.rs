@@ -295,3 +295,29 @@ fn steady_time_before_an_unsteady_incident_is_still_skipped() {
     assert!(results.contains("of each trial sampled"), "{results}");
     assert!(results.contains("Throughput is 53/s"), "{results}");
 }
+
+#[test]
+fn refusal_says_what_prevents_fast_forwarding() {
+    let text = indoc! {r#"
+        peak.sale = { factor = 1.5, for = "30min" }
+
+        [namespace.kv]
+        keys = { count = 10_000_000, existing = 0.9 }
+        replicas = ["IAD"]
+        machines = 60
+        concurrency = 8
+        service.exponential.mean = "2ms"
+
+        [client.app]
+        at = "IAD"
+        reads = "95000/s"
+        writes = "5000/s"
+        timeout = "2s"
+        retries = { retries = 2, backoff = "100ms", budget = "10%" }
+    "#};
+    let dir = TestDir::empty().file("case.toml", text);
+    let output = dir.edgelag("check case.toml").run().exits(2);
+
+    let reason = "can't be fast-forwarded: writes and deletes change which keys exist";
+    assert!(output.stderr().contains(reason), "{}", output.stderr());
+}

@@ -46,8 +46,15 @@ pub(super) fn plan_run(
             file.sample.as_ref().map_or(traffic, Spanned::span),
             document,
         ),
-        PlanError::OverBudget { needed_effort } => Diagnostic::unlabeled(OVER_BUDGET, traffic)
-            .with_help(format!("allow more time with --effort {needed_effort}")),
+        PlanError::OverBudget {
+            needed_effort,
+            unsteadiness,
+        } => {
+            let label =
+                unsteadiness.map(|cause| format!("can't be fast-forwarded: {}", cause.reason()));
+            Diagnostic::new(OVER_BUDGET, traffic, label.unwrap_or_default())
+                .with_help(format!("allow more time with --effort {needed_effort}"))
+        }
     })
 }
 
