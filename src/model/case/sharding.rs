@@ -372,6 +372,19 @@ mod tests {
         }
     }
 
+    /// A search for the fewest machines relies on this. The hottest key alone is 10% of the load.
+    #[test]
+    fn more_machines_hardly_ever_load_the_busiest_one_more() {
+        let popularity = PopularitySpec::Zipf(1.0).for_key_count(10_000).unwrap();
+
+        let mut lowest = f64::INFINITY;
+        for machines in 20..=80 {
+            let share = shard(&popularity, machines).imbalance(&popularity) / f64::from(machines);
+            assert!(share < 1.03 * lowest, "{machines} machines");
+            lowest = lowest.min(share);
+        }
+    }
+
     #[test]
     fn busiest_machine_is_at_the_90th_percentile_of_random_assignments() {
         const ASSIGNMENTS: usize = 400;

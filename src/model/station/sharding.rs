@@ -4,7 +4,7 @@
 //! Keys are hashed, which is less even than dealing them out: 1,000 keys on 50 machines put about 31
 //! on the fullest. Machines are numbered by their load, so machine 0 is the busiest.
 
-use std::ops::Range;
+use std::ops::{Range, RangeInclusive};
 use std::sync::Arc;
 
 use itertools::Itertools;
@@ -46,10 +46,21 @@ impl Sharding {
         machines: u32,
         hashes: &[RngStream],
     ) -> Vec<Sharding> {
-        const SALTS: u64 = 100;
-        const UNLUCKY_RANK: usize = 89;
+        /// The percentile of too few salts jumps around from one machine count to the next, which
+        /// misleads a search. That is worst where few keys decide the load, and those are quick to hash.
+        const SALTS: RangeInclusive<usize> = 100..=1_000;
+        /// The keys and counters to go through, if that allows more than the fewest salts.
+        const WORK: usize = 1 << 22;
 
         let deciding = Bucket::head(buckets, machines, Accuracy::CHOICE);
+        let work_per_hash: usize = deciding
+            .iter()
+            .map(|bucket| bucket.keys.len() + machines as usize)
+            .sum();
+        // Without any deciding keys, all salts tie.
+        let affordable = WORK.checked_div(work_per_hash * hashes.len()).unwrap_or(0);
+        let salt_count = affordable.clamp(*SALTS.start(), *SALTS.end());
+
         let highest_load = |salt: u64| {
             let counts = hashes
                 .iter()
@@ -58,11 +69,11 @@ impl Sharding {
                 .flat_map(|counts| loads(deciding, &counts, machines))
                 .fold(0.0, f64::max)
         };
-        let mut salts = (0..SALTS)
+        let mut salts = (0..salt_count as u64)
             .map(|salt| (highest_load(salt), salt))
             .collect_vec();
         salts.sort_by(|(a, _), (b, _)| a.total_cmp(b));
-        let (_, salt) = salts[UNLUCKY_RANK];
+        let (_, salt) = salts[salt_count * 9 / 10 - 1];
 
         let counted = Bucket::head(buckets, machines, Accuracy::LOAD);
         let shard = |hash: &RngStream| Sharding {
