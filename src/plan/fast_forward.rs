@@ -8,6 +8,8 @@ use std::ops::Range;
 use edgelag_base::{Duration, NamespaceIx, Probability, Time};
 use edgelag_model::case::{Case, ClientGroup, Delays, FastForward, Plateau, Settling, Stage};
 use edgelag_model::faults::{Fault, FaultEffect, FaultSchedule, LinkImpairment};
+use edgelag_model::hedge_delay::HedgeAfter;
+use edgelag_model::replication::Policy;
 use edgelag_model::workload::{ArrivalProcess, OpKind, Peak};
 
 use crate::options::UnplannedCase;
@@ -206,14 +208,31 @@ fn steady_periods(case: &Case, settling: Settling) -> Vec<SteadyPeriod> {
         };
         let head = settled_at.since(from) * growth;
         let tail = request_time(case, !faults.is_empty()).max(MIN_EDGE * growth);
+        let times = (from + head).max(start)..until.earlier_by(tail);
+        let mut min_window = (MIN_WINDOW * growth).max(head.half());
+        if stage != Stage::Before && hedges_by_quantile(case) {
+            // A hedge's delay moves as new reads outweigh the earlier ones. That must take long enough
+            // in the window for the reads to feed back on it.
+            let earlier = times.start.since(Time::ZERO).as_secs_f64();
+            let ratio = times.end.since(times.start).as_secs_f64() / earlier;
+            min_window = min_window.max(MIN_EDGE.mul_f64(ratio));
+        }
         periods.push(SteadyPeriod {
-            times: (from + head).max(start)..until.earlier_by(tail),
+            times,
             next_change: until,
             stage,
-            min_window: (MIN_WINDOW * growth).max(head.half()),
+            min_window,
         });
     }
     periods
+}
+
+fn hedges_by_quantile(case: &Case) -> bool {
+    let mut policies = case.namespaces.iter().map(|namespace| &namespace.policy);
+    let mut hedges = case.client_groups.iter().filter_map(|group| group.hedge);
+
+    policies.any(Policy::hedges_by_quantile)
+        || hedges.any(|hedge| matches!(hedge.after, HedgeAfter::Quantile(_)))
 }
 
 /// Lists each time at which a fault or peak changes, and how long the system then takes to settle.

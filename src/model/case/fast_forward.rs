@@ -65,6 +65,12 @@ impl Plateau {
         self.window.end.since(self.window.start)
     }
 
+    /// Returns the position of the plateau whose window contains the shortened `time`.
+    pub fn with_window_at(plateaus: &[Plateau], time: Time) -> Option<usize> {
+        let mut plateaus = plateaus.iter();
+        plateaus.position(|plateau| plateau.window.contains(&time))
+    }
+
     /// Converts a `time` that is outside all `plateaus`, or at an end of one, to shortened time.
     pub fn short_time(plateaus: &[Plateau], time: Time) -> Time {
         let mut earlier = plateaus.iter().rev();

@@ -96,7 +96,9 @@ impl ClientTimers {
             && matches!(hedge.after, HedgeAfter::Quantile(_))
         {
             let latency = context.now().since(read.started_at);
-            let weight = context.trial.stratum_size(read.namespace, read.key);
+            let weight = context
+                .trial
+                .history_weight(read.namespace, read.key, read.started_at);
             self.latencies
                 .record((client_group, read.location), latency, weight);
         }

@@ -38,8 +38,12 @@ impl ReplicaHandler<'_, '_> {
         };
 
         if returns_value && self.group.spec.policy.hedges_by_quantile() {
-            let latency = self.context.now().since(running.replica_op.started_at);
-            let weight = self.context.trial.stratum_size(tag.namespace, tag.key);
+            let started_at = running.replica_op.started_at;
+            let latency = self.context.now().since(started_at);
+            let weight = self
+                .context
+                .trial
+                .history_weight(tag.namespace, tag.key, started_at);
             self.group
                 .read_latencies
                 .record(endpoints.from, latency, weight);

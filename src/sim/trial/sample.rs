@@ -10,8 +10,8 @@ use rustc_hash::FxHashMap;
 
 use edgelag_base::{Duration, FlowIx, KeyId, NamespaceIx, Rng, RngStream, Time};
 use edgelag_model::case::{
-    Band, CacheGroup, Case, ClientGroup, GroupLayout, Item, Plan, Ranking, SampledNamespace,
-    SamplingPlan,
+    Band, CacheGroup, Case, ClientGroup, GroupLayout, Item, Plan, Plateau, Ranking,
+    SampledNamespace, SamplingPlan,
 };
 use edgelag_model::workload::OpKind;
 
@@ -446,6 +446,19 @@ impl Trial<'_> {
             Some(sample) => sample.key_weight(namespace, key),
             None => 1,
         }
+    }
+
+    /// Returns how many real requests a request for `key` at `at` stands for, in state that builds up
+    /// over the whole trial. That includes the time that a sample or a plateau skips.
+    pub(crate) fn history_weight(&self, namespace: NamespaceIx, key: KeyId, at: Time) -> u64 {
+        let repeats = match &self.sample {
+            Some(sample) => sample
+                .measuring_period(at)
+                .map(|period| sample.windows[period].weight),
+            None => Plateau::with_window_at(self.plateaus, at)
+                .map(|position| self.plateaus[position].repeats()),
+        };
+        self.stratum_size(namespace, key) * repeats.unwrap_or(1)
     }
 
     /// Returns when the current stretch of simulated traffic ends, excluding cooldown. Between

@@ -433,3 +433,48 @@ fn weights_match_the_copies_in_any_period() {
         assert!((weight - expected).abs() < 1e-6, "{weight} for {copies}");
     }
 }
+
+/// The delay is a quantile of all reads so far, so it rises with the slow replica's share of the time.
+#[test]
+#[ignore = "slow"]
+fn quantile_hedges_remember_the_skipped_time() {
+    let hedgers = [
+        ("hedge.quantile = 0.95", ""),
+        ("", "hedge.after.quantile = 0.95"),
+    ];
+    for (coordinator, client) in hedgers {
+        for (start, length) in [(30, 600), (600, 30)] {
+            let text = formatdoc! {r#"
+                duration = "660s"
+
+                [namespace.kv]
+                keys = 20_000
+                replicas = {{ us-east-1 = 3 }}
+                service.exponential.mean = "1ms"
+
+                [namespace.kv.replication.quorum]
+                r = 1
+                w = 3
+                coordinator = "local"
+                reads_to = "random"
+                {coordinator}
+
+                [client.app]
+                at = "us-east-1"
+                reads = "1000/s"
+                {client}
+
+                [fault.slow]
+                what.site-slow = {{ at = "us-east-1.2", added = "100ms" }}
+                start = "{start}s"
+                for = "{length}s"
+            "#};
+
+            let (shown, differences) = compare(&text);
+            assert!(
+                shown > 0 && differences.is_empty(),
+                "{differences:?}\n{text}"
+            );
+        }
+    }
+}
