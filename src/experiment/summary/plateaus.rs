@@ -8,7 +8,9 @@ use std::ops::Range;
 
 use edgelag_base::{Duration, StationIx, Time};
 use edgelag_model::case::{MetricKey, MetricName, Phase, Plateau, Settling, Stage, TimeCoverage};
-use edgelag_sim::counters::{NamespaceCounters, Segmented, Transient, TrialResult};
+use edgelag_sim::counters::{
+    Merge, NamespaceCounters, Segmented, Transient, Transients, TrialResult,
+};
 use edgelag_stats::TrialEstimate;
 
 use super::row::SummaryRow;
@@ -245,11 +247,16 @@ fn steadiness(
     let plateau = &plateaus[position];
     let is_last = plateau.next_change == trials.case.plan.duration;
 
-    let transients = trials
-        .trials
-        .iter()
-        .flat_map(|trial| trial.transients.in_plateau(position));
+    let mut transients = Transients::default();
+    for trial in &trials.trials {
+        transients.merge(&trial.transients);
+    }
+    if transients.drains_retry_budget(position) {
+        return Steadiness::Unsettled;
+    }
+
     let mut states: Vec<Steadiness> = transients
+        .in_plateau(position)
         .map(|transient| match transient {
             Transient::DrainingQuota if plateau.stage == Stage::During => Steadiness::Worsening,
             // It throttles nothing, and no later incident needs its tokens.

@@ -114,8 +114,7 @@ impl ClientHandler<'_, '_> {
         self.context.events += 1;
         self.context.pending.advance(operation.started_at);
 
-        let case = self.context.trial.case;
-        self.clients.retry_budgets.deposit(case, &operation);
+        self.clients.retry_budgets.deposit(self.context, &operation);
         self.start_attempt(operation);
     }
 

@@ -9,6 +9,8 @@ use edgelag_model::conflicts::{Retries, UpdatesSpec};
 use edgelag_model::workload::OpKind;
 
 use super::ClientHandler;
+use crate::context::Context;
+use crate::counters::TokenFlow;
 use crate::event::priority;
 use crate::event::{ClientEvent, OpId};
 use crate::request::record::{EarlierAttempts, Rpc};
@@ -34,7 +36,11 @@ impl ClientHandler<'_, '_> {
             return false;
         }
         // Conflicts don't indicate overload, so they are exempt from the budget.
-        if failure != Failure::Conflict && !self.clients.retry_budgets.try_withdraw(case, operation)
+        if failure != Failure::Conflict
+            && !self
+                .clients
+                .retry_budgets
+                .try_withdraw(self.context, operation)
         {
             return false;
         }
@@ -148,19 +154,29 @@ impl RetryBudgets {
     /// Credits the retry budget for a new operation. Does nothing if the client group has no
     /// budget.
     #[inline]
-    pub(super) fn deposit(&mut self, case: &Case, operation: &Operation) {
+    pub(super) fn deposit(&mut self, context: &mut Context, operation: &Operation) {
+        let case = context.trial.case;
         if self.is_enabled
             && let Some(ratio) = budget_ratio(&case.client_groups[operation.client.group])
         {
             let credit = (ratio.as_f64() * ONE_RETRY as f64).round() as u64;
             let balance = self.balance_for(operation);
-            *balance = (*balance + credit).min(MAX_BUDGET);
+            let deposited = credit.min(MAX_BUDGET - *balance);
+            if deposited > 0 {
+                *balance += deposited;
+                let flow = TokenFlow {
+                    deposited,
+                    withdrawn: 0,
+                };
+                context.count_retry_tokens(operation.client.group, flow);
+            }
         }
     }
 
     /// Charges one retry to the budget, or returns `false` if the balance is too low. Always
     /// succeeds for client groups without a budget.
-    fn try_withdraw(&mut self, case: &Case, operation: &Operation) -> bool {
+    fn try_withdraw(&mut self, context: &mut Context, operation: &Operation) -> bool {
+        let case = context.trial.case;
         if budget_ratio(&case.client_groups[operation.client.group]).is_none() {
             return true;
         }
@@ -170,6 +186,12 @@ impl RetryBudgets {
             return false;
         }
         *balance -= ONE_RETRY;
+
+        let flow = TokenFlow {
+            deposited: 0,
+            withdrawn: ONE_RETRY,
+        };
+        context.count_retry_tokens(operation.client.group, flow);
         true
     }
 

@@ -8,12 +8,12 @@ pub(crate) mod network;
 
 use std::ops::Range;
 
-use edgelag_base::{Duration, KeyId, NamespaceIx, RngStream, Time, Version};
+use edgelag_base::{ClientGroupIx, Duration, KeyId, NamespaceIx, RngStream, Time, Version};
 use edgelag_model::price::DailyLimits;
 
 use crate::context::budget::Budget;
 use crate::context::daily_limits::DailyUsage;
-use crate::counters::{Transient, Transients};
+use crate::counters::{TokenFlow, Transient, Transients};
 use crate::event::{Event, GroupId};
 use crate::event_queue::{EventQueue, EventRank, Priority};
 use crate::faults::Faults;
@@ -71,6 +71,13 @@ impl<'a> Context<'a> {
     /// Notes state that is changing during `times`, which a fast-forwarded trial must not skip.
     pub(crate) fn note_transient(&mut self, transient: Transient, times: Range<Time>) {
         self.transients.note(self.trial.plateaus, transient, times);
+    }
+
+    /// Counts a change to one of `group`'s retry budgets, which may be draining.
+    pub(crate) fn count_retry_tokens(&mut self, group: ClientGroupIx, flow: TokenFlow) {
+        let now = self.now();
+        self.transients
+            .count_retry_tokens(self.trial.plateaus, group, flow, now);
     }
 
     /// Returns the fault state, or `None` if no fault is currently active.

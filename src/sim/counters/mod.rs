@@ -61,6 +61,7 @@ pub use spread::{SpreadSample, SpreadWrite};
 pub use station::{LoadBin, StationCounters};
 pub(crate) use station::{LoadWeight, MachineRange};
 pub use timeline::{LocationSlice, NamespaceSlice, TimedSlice, Timeline};
+pub(crate) use transients::TokenFlow;
 pub use transients::{Transient, Transients};
 pub use visibility::{StaleTimes, TimeToVisibility, WeightSums};
 

@@ -478,3 +478,26 @@ fn quantile_hedges_remember_the_skipped_time() {
         }
     }
 }
+
+/// Each success takes an attempt, and the budget allows 1.1 attempts per read, so 1 − 1.1 × 0.8 = 12% fail
+/// once its ten tokens are gone. The rarer the reads, the longer that takes.
+#[test]
+fn retry_budget_that_outlasts_the_window_is_not_understated() {
+    let fault = "[fault.errors]\nwhat.store-errors = { namespaces = [\"kv\"], share = 0.2 }";
+    for rate in [5, 10, 20, 40, 100, 1000] {
+        let client = format!(
+            "reads = \"{rate}/s\"\nretries = {{ retries = 3, backoff = \"10ms\", budget = 0.1 }}"
+        );
+        let text = single_replica("", fault).replace(r#"reads = "1000/s""#, &client);
+        let mut case = shortened(&text);
+        case.plan.rounds = Rounds::fixed(40);
+
+        match Results::new(case).range(ERRORS) {
+            Some((_, high)) => assert!(high > 0.11, "{rate}/s: {high}"),
+            None => assert!(
+                rate < 1000,
+                "a busy client's budget is empty within a second"
+            ),
+        }
+    }
+}
