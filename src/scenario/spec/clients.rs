@@ -281,8 +281,9 @@ pub(crate) struct SessionsSpec {
     /// random; 0 by default.
     #[serde(default = "no_route_changes")]
     pub(crate) route_change: Spanned<Probability>,
-    /// Whether a rerouted user stays at the new location until the next route change. If false, the
-    /// change affects only one operation. True by default.
+    /// Whether a rerouted user stays at the new location until the next route change; true by default.
+    /// Users then move to a quieter location less often, so that each keeps its share of the traffic.
+    /// If false, the change affects only one operation.
     #[serde(default = "defaults::yes")]
     pub(crate) sticky: bool,
 }

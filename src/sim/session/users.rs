@@ -27,6 +27,8 @@ pub(crate) struct Users {
     /// The current location of each user who has been moved by a sticky route change (one that
     /// persists across operations).
     current_locations: FxHashMap<ClientId, LocationIx>,
+    /// The arrivals per second at each location of the client groups with sessions.
+    rates: FxHashMap<(ClientGroupIx, LocationIx), f64>,
     /// Whether any client group uses session tokens. If none does, `seen_versions` stays empty.
     uses_tokens: bool,
     /// The newest version of each key that a user has read or written.
@@ -53,6 +55,7 @@ impl Users {
     pub(super) fn new(case: &Case) -> Users {
         Users {
             current_locations: FxHashMap::default(),
+            rates: session_rates(case),
             uses_tokens: case
                 .client_groups
                 .iter()
@@ -93,12 +96,28 @@ impl Users {
 
         let mut location = self.current_location(client);
         if sessions.route_change.occurs(rng.random()) {
-            location = draw_other(locations, location, &mut rng);
-            if sessions.sticky {
+            let other = draw_other(locations, location, &mut rng);
+            if !sessions.sticky {
+                location = other;
+            } else if self.accepts_move(client_group, location, other, &mut rng) {
+                location = other;
                 self.current_locations.insert(client, location);
             }
         }
         UserAt { client, location }
+    }
+
+    /// Declines enough moves to quieter locations that each keeps its share of the traffic. Otherwise,
+    /// users would slowly spread evenly (Metropolis et al., J. Chem. Phys. 21, 1953).
+    fn accepts_move(
+        &self,
+        client_group: ClientGroupIx,
+        from: LocationIx,
+        to: LocationIx,
+        rng: &mut Rng,
+    ) -> bool {
+        let [from, to] = [from, to].map(|at| self.rates.get(&(client_group, at)).unwrap_or(&0.0));
+        to >= from || rng.random::<f64>() < to / from
     }
 
     /// Allocates a sessionless client for an operation or flow that starts at `at`.
@@ -192,6 +211,19 @@ impl Users {
 
 fn primary_after_write(client_group: &ClientGroup) -> Option<Duration> {
     client_group.sessions.as_ref()?.primary_after_write
+}
+
+fn session_rates(case: &Case) -> FxHashMap<(ClientGroupIx, LocationIx), f64> {
+    let mut rates = FxHashMap::default();
+    for (position, clients) in case.client_groups.iter().enumerate() {
+        if clients.sessions.is_some() {
+            let group = ClientGroupIx::from_position(position);
+            for stream in &case.arrival_source(clients).streams {
+                *rates.entry((group, stream.location)).or_default() += stream.per_second;
+            }
+        }
+    }
+    rates
 }
 
 /// Draws uniformly from `locations`, excluding `current`.

@@ -6,7 +6,7 @@ mod linearizable;
 
 use std::collections::BTreeMap;
 
-use indoc::formatdoc;
+use indoc::{formatdoc, indoc};
 
 use edgelag_model::case::Case;
 use edgelag_report::{HistoryColumns, WriteEnd, write_history};
@@ -304,6 +304,29 @@ fn assert_binomial(count: u32, total: u32, probability: f64) {
         (f64::from(count) - expected).abs() < 5.0 * sigma,
         "{count} for {expected}"
     );
+}
+
+/// Users that spread evenly would load the small locations with traffic that the scenario doesn't give them.
+#[test]
+fn roaming_keeps_each_share_of_the_traffic() {
+    let case = case(indoc! {r#"
+        trials = 1
+        duration = "200s"
+        namespace.kv = { keys = 1, replicas = ["FRA"] }
+        [client.users]
+        at = { FRA = 80, SIN = 15, IAD = 5 }
+        reads = "200/s"
+        sessions = { users = 200, route_change = 0.5 }
+    "#});
+
+    let records = first_history(&case).records;
+    for (name, share) in [("FRA", 0.8), ("SIN", 0.15), ("IAD", 0.05)] {
+        let entered = records
+            .iter()
+            .filter(|record| case.locations[record.location].name == name);
+        let fraction = entered.count() as f64 / records.len() as f64;
+        assert!((fraction - share).abs() < 0.02, "{name}: {fraction}");
+    }
 }
 
 /// With three locations and `route_change = 0.2`, a user stays put with probability 0.8 per
