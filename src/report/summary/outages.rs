@@ -73,9 +73,13 @@ impl OutageWording {
             .collect_vec();
 
         // Locations with little traffic can't confirm an outage on their own, but together they can.
-        let mut locations = outage.locations.iter();
+        let locations = || outage.locations.iter().map(|(_, local)| local);
+        let disrupted = locations()
+            .filter(|local| local.seconds.value > 0.0)
+            .count();
         let is_everywhere = names.len() == outage.locations.len()
-            || locations.all(|(_, local)| may_be_hardest_hit(outage, local))
+            || locations().all(|local| may_be_hardest_hit(outage, local))
+                && (names.is_empty() || disrupted > names.len())
                 && is_total(&[outage.combined]);
         let mut scope = match names.len() {
             _ if outage.locations.len() == 1 => String::new(),

@@ -179,3 +179,28 @@ fn named_outage_does_not_hide_another() {
     let downtime = number_after(cell(&summary, "In b: Read downtime", "During"), "");
     assert!((19.0..=21.0).contains(&downtime), "{downtime}");
 }
+
+/// Seoul and Singapore read their own replicas, although a sample has too few of their reads in that
+/// second to prove it.
+#[test]
+#[ignore = "slow"]
+fn outage_at_the_busiest_location_is_not_everywhere() {
+    let scenario = indoc! {"
+        require = ['write.longest_outage < 45s', 'lost_writes < 200', 'utilization < 80%']
+        fault.primary = { what.replica-down.at = 'ap-northeast-1', for = '10min' }
+        [namespace.db]
+        system = 'postgres-failover'
+        replicas = ['ap-northeast-1', 'ap-northeast-2', 'ap-southeast-1']
+        keys = 5_000_000
+        concurrency = 32
+        service = '1ms'
+        [client.app]
+        at = { ap-northeast-1 = 50, ap-northeast-2 = 30, ap-southeast-1 = 20 }
+        reads = '20000/s'
+        writes = '3000/s'"};
+    let summary = run_summary(scenario, "", 0);
+
+    let line = &summary.lines[1];
+    assert!(line.starts_with("Reads are down for "), "{line}");
+    assert!(line.contains(" in ap-northeast-1"), "{line}");
+}
