@@ -40,29 +40,25 @@ impl ReplicaGroup<'_> {
     /// Returns the writes that `replica` must apply, in order, to reach the `missed` versions.
     ///
     /// Log-based catch-up replays every intermediate write that wasn't lost. Without a journal, the
-    /// replica gets only the newest version of each key.
+    /// replica gets only the newest version of each key. Writes that it is still storing are left out.
     pub(crate) fn writes_to_replay(
         &self,
         replica: ReplicaIx,
         missed: &[MissedWrite],
     ) -> Vec<MissedWrite> {
+        let transfer = &self.membership[replica].transfer;
         let Some(journal) = &self.journal else {
-            return missed.to_vec();
+            let is_new = |write: &MissedWrite| transfer.newest(write.key) != Some(write.version);
+            return missed.iter().copied().filter(is_new).collect();
         };
 
-        let mut received = self.unapplied.newest(&[replica]);
-        for write in self.membership[replica].transfer.writes() {
-            let newest = received.entry(write.key).or_insert(write.version);
-            *newest = write.version.max(*newest);
-        }
-
+        let unapplied = self.unapplied.newest(&[replica]);
         let mut writes = Vec::new();
         for &target in missed {
             let key = target.key;
             let held = self.replicas.latest_version(replica, key);
-            let newest = received
-                .get(&key)
-                .map_or(held, |&version| version.max(held));
+            let received = unapplied.get(&key).copied().max(transfer.newest(key));
+            let newest = received.map_or(held, |version| version.max(held));
             if target.version <= newest {
                 continue;
             }

@@ -5,7 +5,7 @@
 
 use std::ops::{Index, IndexMut};
 
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxBuildHasher, FxHashMap};
 
 use edgelag_base::{KeyId, LocationIx, ReplicaIx, Time, Version};
 use edgelag_model::replication::Message;
@@ -192,14 +192,26 @@ pub(crate) struct ReplicaStatus {
     cut_off_since: Option<Time>,
 }
 
-/// A peer's response to a catch-up request.
+/// A message in a peer's response to a catch-up request.
 #[derive(Clone, Debug)]
 pub(crate) struct CatchUpResponse {
     pub(crate) arrives_at: Time,
     /// The sender's term.
     pub(crate) term: Term,
-    /// The missed writes, or `None` if the sender goes down mid-transfer.
-    pub(crate) missed: Option<Vec<MissedWrite>>,
+    /// The newest missed version of each key that the message brings up to date.
+    pub(crate) missed: Vec<MissedWrite>,
+    pub(crate) progress: TransferProgress,
+}
+
+/// What follows a [`CatchUpResponse`].
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum TransferProgress {
+    /// More writes are on their way.
+    Partial,
+    /// The transfer is over. The message lists every key, including those of the earlier ones.
+    Complete,
+    /// The sender went down mid-transfer.
+    Interrupted,
 }
 
 /// A version of a key that a replica is missing.
@@ -222,16 +234,35 @@ impl MissedWrite {
 /// Catch-up data that a replica has received but hasn't finished storing.
 #[derive(Clone, Debug)]
 pub(crate) struct Transfer {
-    pub(crate) responses: Vec<CatchUpResponse>,
+    responses: Vec<CatchUpResponse>,
+    /// The newest version of each key in `responses`.
+    newest: FxHashMap<KeyId, Version>,
     /// The number of writes that are queued or in service.
     pub(crate) unstored: usize,
 }
 
 impl Transfer {
-    pub(crate) fn writes(&self) -> impl Iterator<Item = &MissedWrite> {
-        self.responses
-            .iter()
-            .flat_map(|response| response.missed.iter().flatten())
+    pub(crate) fn push(&mut self, response: CatchUpResponse) {
+        for write in &response.missed {
+            let newest = self.newest.entry(write.key).or_insert(write.version);
+            *newest = write.version.max(*newest);
+        }
+        self.responses.push(response);
+    }
+
+    /// Removes and returns the responses, once all of their writes are stored.
+    pub(crate) fn take_stored(&mut self) -> Vec<CatchUpResponse> {
+        if self.unstored > 0 {
+            return Vec::new();
+        }
+
+        self.newest.clear();
+        std::mem::take(&mut self.responses)
+    }
+
+    /// Returns the newest version of `key` that is being stored, if any.
+    pub(crate) fn newest(&self, key: KeyId) -> Option<Version> {
+        self.newest.get(&key).copied()
     }
 }
 
@@ -249,6 +280,7 @@ impl ReplicaStatus {
         responses: Vec::new(),
         transfer: Transfer {
             responses: Vec::new(),
+            newest: FxHashMap::with_hasher(FxBuildHasher),
             unstored: 0,
         },
         is_out_of_sync: false,

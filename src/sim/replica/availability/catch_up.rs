@@ -2,11 +2,13 @@
 //!
 //! 1. The replica sends a catch-up request (`request_missed`).
 //! 2. A source replica responds with the missed writes (`send_missed`).
-//! 3. The replica's servers store them in order (`receive_missed`).
+//! 3. The replica's servers store them in order, as they arrive (`receive_missed`).
 //! 4. The replica finishes catching up (`apply_missed`).
 //!
 //! New writes may be buffered in the meantime (`hold_back`). Writes still subject to replication
 //! lag follow in later batches (`send_next_batch`).
+
+use rustc_hash::FxHashSet;
 
 use edgelag_base::{Duration, ReplicaIx, Time};
 use edgelag_model::faults::LinkEnds;
@@ -16,7 +18,7 @@ use crate::context::Context;
 use crate::event::MembershipChange;
 use crate::event::hold::Hold;
 use crate::group::ReplicaGroup;
-use crate::group::membership::{CatchUpResponse, HeldBackWrite, MissedWrite};
+use crate::group::membership::{CatchUpResponse, HeldBackWrite, MissedWrite, TransferProgress};
 use crate::group::terms::Term;
 use crate::group::unapplied_writes::ReceivedWrite;
 use crate::replica::ReplicaHandler;
@@ -30,6 +32,13 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// PostgreSQL 15 replicas took five round trips to catch up, including the request itself (measured
 /// in `tools/validation`).
 const HANDSHAKE_ROUND_TRIPS: u64 = 4;
+
+/// A transfer arrives in at most this many parts, which delays a write by at most 2% of it and is
+/// much cheaper to simulate than a message per write.
+const MAX_PARTS: u64 = 50;
+
+/// Transfers aren't split into parts shorter than this.
+const MIN_PART: Duration = Duration::from_millis(10);
 
 /// Connection state between a replica and its catch-up source.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -164,14 +173,17 @@ impl ReplicaGroup<'_> {
 
     /// Handles `replica`'s catch-up request at the source.
     pub(super) fn send_missed(&mut self, context: &mut Context, replica: ReplicaIx) {
-        if let Some(response) = self.catch_up_response(context, replica) {
+        let Some(responses) = self.catch_up_responses(context, replica) else {
+            self.membership[replica].close_request();
+            return;
+        };
+
+        for response in responses {
             let delay = response.arrives_at.since(context.now());
             self.membership[replica].expect_response(response);
             self.schedule_change(context, delay, MembershipChange::ReceivesMissed(replica));
-            self.schedule_next_batch(context, replica);
-        } else {
-            self.membership[replica].close_request();
         }
+        self.schedule_next_batch(context, replica);
     }
 
     fn schedule_next_batch(&mut self, context: &mut Context, replica: ReplicaIx) {
@@ -198,14 +210,13 @@ impl ReplicaGroup<'_> {
         self.send_missed(context, replica);
     }
 
-    /// Builds the catch-up response for `replica`, or returns `None` if no source can respond.
-    /// Under a leaderless policy, the response includes writes from every replica the source can
-    /// reach.
-    fn catch_up_response(
+    /// Builds the messages that catch `replica` up, or returns `None` if no source can respond.
+    /// Under a leaderless policy, they include writes from every replica the source can reach.
+    fn catch_up_responses(
         &mut self,
         context: &Context,
         replica: ReplicaIx,
-    ) -> Option<CatchUpResponse> {
+    ) -> Option<Vec<CatchUpResponse>> {
         let source = self.source_for(context, replica)?;
         if source == replica
             || !self.membership[source].is_up()
@@ -221,25 +232,63 @@ impl ReplicaGroup<'_> {
         };
         let now = context.now();
         let missed = self.writes_to_resend(replica, &sources, now);
-        let writes = self
-            .writes_to_replay(replica, &missed)
-            .into_iter()
-            .map(|write| context.trial.stratum_size(self.id.namespace, write.key));
+        let writes = self.writes_to_replay(replica, &missed);
+        let sent_after = self.transfer_times(context, &writes);
+        let transfer = sent_after.last().copied().unwrap_or_default();
 
+        let term = self.replica_term(source);
+        let outage = |at: ReplicaIx, within: Duration| {
+            context.first_outage(self.id, self.placement.at[at], now + within)
+        };
+        let interruption = outage(source, transit.held + transfer);
+        let response = |sent_after: Duration, missed, progress| CatchUpResponse {
+            arrives_at: now + (transit.delay + sent_after),
+            term,
+            missed,
+            progress,
+        };
+
+        let part_length = MIN_PART.max(Duration::from_nanos(transfer.as_nanos() / MAX_PARTS));
+        let mut responses = Vec::new();
+        let (mut part_start, mut part_due) = (0, part_length);
+        for (index, &after) in sent_after.iter().enumerate() {
+            if !(part_due..transfer).contains(&after) {
+                continue;
+            }
+            // Parts that followed a lost one would leave a gap in the log.
+            let mut ends = [source, replica].into_iter();
+            if ends.any(|at| outage(at, transit.delay + after).is_some()) {
+                break;
+            }
+
+            let part = newest_of_each_key(&writes[part_start..=index]);
+            responses.push(response(after, part, TransferProgress::Partial));
+            (part_start, part_due) = (index + 1, after + part_length);
+        }
+
+        responses.push(match interruption {
+            None => response(transfer, missed, TransferProgress::Complete),
+            Some(arrives_at) => CatchUpResponse {
+                arrives_at,
+                ..response(transfer, Vec::new(), TransferProgress::Interrupted)
+            },
+        });
+        Some(responses)
+    }
+
+    /// Returns how far into a transfer of `writes` each of them has been sent.
+    fn transfer_times(&self, context: &Context, writes: &[MissedWrite]) -> Vec<Duration> {
         // The groups of a replica share its transfer rate.
         let share = self.spec.groups.key_fraction(self.id.group);
-        let transfer = self
-            .spec
-            .catch_up
-            .transfer_time((writes.sum::<u64>() as f64 / share) as u64);
 
-        let send_ends_at = now + (transit.held + transfer);
-        let outage = context.first_outage(self.id, self.placement.at[source], send_ends_at);
-        Some(CatchUpResponse {
-            arrives_at: outage.unwrap_or(now + (transit.delay + transfer)),
-            term: self.replica_term(source),
-            missed: outage.is_none().then_some(missed),
-        })
+        let mut sent = 0;
+        let times = writes.iter().map(|write| {
+            sent += context.trial.stratum_size(self.id.namespace, write.key);
+            self.spec
+                .catch_up
+                .transfer_time((sent as f64 / share) as u64)
+        });
+        times.collect()
     }
 
     /// Returns `true` if `replica` is a follower with a delay between storing a write and applying
@@ -276,6 +325,15 @@ impl ReplicaGroup<'_> {
     }
 }
 
+/// Keeps the last of each key's `writes`, in order.
+fn newest_of_each_key(writes: &[MissedWrite]) -> Vec<MissedWrite> {
+    let mut keys = FxHashSet::default();
+    let newest_first = writes.iter().rev().filter(|write| keys.insert(write.key));
+    let mut newest: Vec<_> = newest_first.copied().collect();
+    newest.reverse();
+    newest
+}
+
 impl ReplicaHandler<'_, '_> {
     /// Receives a catch-up response and submits its writes to the replica's servers.
     pub(super) fn receive_missed(&mut self, replica: ReplicaIx) {
@@ -285,22 +343,17 @@ impl ReplicaHandler<'_, '_> {
             return;
         };
 
-        if let Some(missed) = &mut response.missed
-            && self.group.membership[replica].is_up()
-        {
+        if self.group.membership[replica].is_up() {
             // Skip writes that have since arrived through normal replication.
-            let mut writes = self.group.writes_to_replay(replica, missed);
-            for list in [&mut writes, missed] {
+            let mut writes = self.group.writes_to_replay(replica, &response.missed);
+            for list in [&mut writes, &mut response.missed] {
                 list.retain(|write| !self.group.has_or_is_storing(write.at(replica)));
             }
             self.group.membership[replica].transfer.unstored +=
                 self.submit_missed(replica, &writes, response.term);
         }
 
-        self.group.membership[replica]
-            .transfer
-            .responses
-            .push(response);
+        self.group.membership[replica].transfer.push(response);
         self.apply_if_stored(replica);
     }
 
@@ -337,34 +390,39 @@ impl ReplicaHandler<'_, '_> {
     }
 
     pub(super) fn apply_if_stored(&mut self, replica: ReplicaIx) {
-        let transfer = &mut self.group.membership[replica].transfer;
-        if transfer.unstored == 0 {
-            for response in std::mem::take(&mut transfer.responses) {
-                self.apply_missed(replica, response);
-            }
+        for response in self.group.membership[replica].transfer.take_stored() {
+            self.apply_missed(replica, &response);
         }
     }
 
     /// Applies the remaining writes in a catch-up response. If the replica is down again, it
     /// discards the response and retries on restart.
-    fn apply_missed(&mut self, replica: ReplicaIx, response: CatchUpResponse) {
-        self.group.membership[replica].close_request();
+    fn apply_missed(&mut self, replica: ReplicaIx, response: &CatchUpResponse) {
+        let is_last = response.progress != TransferProgress::Partial;
+        if is_last {
+            self.group.membership[replica].close_request();
+        }
         if !self.group.membership[replica].is_up() {
             return;
         }
-        let missed = match response.missed {
-            Some(missed) if response.term == self.group.replica_term(replica) => missed,
-            _ => {
+        if response.progress == TransferProgress::Interrupted
+            || response.term != self.group.replica_term(replica)
+        {
+            if is_last {
                 self.group
                     .request_missed(self.context, replica, Connection::Closed);
-                return;
             }
-        };
+            return;
+        }
 
         let has_caught_up = !self.group.membership[replica].has_open_requests();
-        for write in &missed {
+        for write in &response.missed {
             self.apply_or_queue(write.at(replica));
         }
+        if !is_last {
+            return;
+        }
+
         if has_caught_up {
             self.group.membership[replica].end_catch_up();
             self.record_change(replica, ReplicaChange::CaughtUp);

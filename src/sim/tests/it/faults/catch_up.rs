@@ -2,6 +2,7 @@
 
 use indoc::formatdoc;
 
+use edgelag_base::{Duration, Time};
 use edgelag_scenario::{self as scenarios, Scenario};
 use edgelag_test_support::cards;
 use edgelag_test_support::lab::{first_history, load, load_with_file};
@@ -97,8 +98,7 @@ fn partial_quorum_without_repair_warns() {
     ));
 }
 
-/// Returns the start times, in milliseconds, of reads that miss every write made during the
-/// follower's outage. Asserts that all other reads miss only in-flight writes.
+/// Returns the start times, in milliseconds, of reads that miss more than the writes in flight.
 fn outdated_read_times(policy: &str, serves: bool) -> Vec<u64> {
     let text = scenario()
         .trials(1)
@@ -116,23 +116,11 @@ fn outdated_read_times(policy: &str, serves: bool) -> Vec<u64> {
         .clients("reader", "c", "arrivals.every = '9ms'");
     let history = first_history(&load(&text.text()).cases[0]);
 
-    let mut times = Vec::new();
-    for record in history.records {
-        if record.is_write() {
-            continue;
-        }
-        let behind = record.versions_behind();
-        if behind >= 1_000 {
-            times.push(record.started_at.as_nanos() / 1_000_000);
-        } else {
-            assert!(
-                behind <= 21,
-                "{policy}: {behind} at {:?}",
-                record.started_at
-            );
-        }
-    }
-    times
+    let reads = history.records.iter().filter(|record| !record.is_write());
+    reads
+        .filter(|read| read.versions_behind() > 21)
+        .map(|read| read.started_at.as_nanos() / 1_000_000)
+        .collect()
 }
 
 /// A follower 100 ms from the leader is down from 10 s to 20 s, while one key takes 100 writes/s.
@@ -140,7 +128,7 @@ fn outdated_read_times(policy: &str, serves: bool) -> Vec<u64> {
 /// the last one 1.12 s later, and the lag returns to 100 ms (10 writes). Under primary-backup,
 /// catching up takes another 0.8 s to open the connection, plus 80 ms for the extra backlog.
 ///
-/// While catching up, the follower serves its pre-outage data, like a Redis replica, PostgreSQL hot
+/// While catching up, the follower serves what it has so far, like a Redis replica, PostgreSQL hot
 /// standby, or etcd member. With `serves = false`, other replicas take its reads.
 #[test]
 fn recovered_follower_serves_stale_data_until_caught_up() {
@@ -157,6 +145,42 @@ fn recovered_follower_serves_stale_data_until_caught_up() {
         assert!(caught_up.contains(&last), "{policy}: {last}");
 
         assert!(outdated_read_times(policy, false).is_empty(), "{policy}");
+    }
+}
+
+/// A follower misses 1,000 writes in 10 s. Sending them and storing them overlap, so the slower of the
+/// two sets the pace. The 100 new writes per second also take their turn at the server.
+#[test]
+fn missed_writes_are_stored_as_they_arrive() {
+    for (rate, servers, seconds) in [
+        ("200/s", "", 5.0),
+        ("200/s", ", concurrency = 1, service.write = '2ms'", 5.0),
+        ("1000/s", ", concurrency = 1, service.write = '5ms'", 5.5),
+    ] {
+        let text = scenario()
+            .trials(1)
+            .times("0s", "35s")
+            .network("rtt.constant = '1ms'")
+            .replicas("a b", "primary-backup = { primary = 'a' }")
+            .table(
+                "fault.outage",
+                "what.replica-down.at = 'b', start = '10s', for = '10s', detection_time = '0s'",
+            )
+            .with(&format!("catch_up.rate = '{rate}'{servers}"))
+            .clients("writer", "a", "arrivals.every = '10ms', mix.write = 1")
+            .clients("reader", "b", "arrivals.every = '50ms'");
+        let history = first_history(&load(&text.text()).cases[0]);
+
+        // By then, the follower has half of what it missed, and has missed 100 more each second.
+        let halfway = Time::ZERO + Duration::from_secs_f64(20.0 + seconds / 2.0);
+        let mut reads = history.records.iter().filter(|record| !record.is_write());
+        let read = reads.find(|read| read.started_at >= halfway).unwrap();
+        let behind = f64::from(read.versions_behind());
+        let expected = 500.0 + 100.0 * seconds / 2.0;
+        assert!(
+            (behind - expected).abs() < 50.0,
+            "{rate}{servers}: {behind}"
+        );
     }
 }
 
