@@ -5,17 +5,17 @@
 
 use std::ops::Range;
 
-use edgelag_base::{Duration, NamespaceIx, Probability, Time};
+use edgelag_base::{Duration, NamespaceIx, Time};
 use edgelag_model::case::{Case, ClientGroup, Delays, FastForward, Plateau, Settling, Stage};
 use edgelag_model::faults::{Fault, FaultEffect, FaultSchedule, LinkImpairment};
 use edgelag_model::hedge_delay::HedgeAfter;
 use edgelag_model::replication::Policy;
-use edgelag_model::workload::{ArrivalProcess, OpKind, Peak};
+use edgelag_model::workload::{ArrivalProcess, Peak};
 
 use crate::options::UnplannedCase;
 use crate::schedule::Schedule;
 use crate::sizing::{TrialTimes, timer_periods};
-use crate::steady_state::time_scale;
+use crate::steady_state::{has_steady_existence, time_scale};
 use crate::tuning::{BUDGET, MIN_EDGE, MIN_WINDOW, SETTLING_GROWTH, WINDOW_BUDGET_FRACTION};
 use crate::work::estimate_events;
 
@@ -82,8 +82,13 @@ impl Unsteadiness {
     }
 }
 
+/// Returns what prevents fast-forwarding the incidents of `case`, if it has any.
+pub fn fast_forward_obstacle(case: &Case) -> Option<Unsteadiness> {
+    unsteadiness(case).filter(|_| case.has_incidents())
+}
+
 /// Returns the first thing in `case` that changes over time, other than its incidents.
-pub(crate) fn unsteadiness(case: &Case) -> Option<Unsteadiness> {
+fn unsteadiness(case: &Case) -> Option<Unsteadiness> {
     let mut streams = case.client_groups.iter().flat_map(|group| &group.streams);
     let has_steady_traffic = streams.all(|stream| match stream.process {
         ArrivalProcess::Steady(_)
@@ -132,13 +137,8 @@ fn fault_unsteadiness(fault: &Fault) -> Option<Unsteadiness> {
 
 fn data_unsteadiness(case: &Case, index: NamespaceIx) -> Option<Unsteadiness> {
     let namespace = &case.namespaces[index];
-    let creates_keys =
-        namespace.catalog.existing_fraction() != Probability::ONE && case.write_rate(index) > 0.0;
-    let deletes_keys = case
-        .clients(index)
-        .any(|group| group.mix.fraction(OpKind::Delete) > 0.0);
 
-    if creates_keys || deletes_keys {
+    if !has_steady_existence(case, index) {
         Some(Unsteadiness::Existence)
     } else if namespace.conflicts.merges() {
         Some(Unsteadiness::MergedValues)

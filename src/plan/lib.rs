@@ -37,7 +37,7 @@ mod work;
 mod write_rates;
 pub mod writes;
 
-pub use fast_forward::Unsteadiness;
+pub use fast_forward::{Unsteadiness, fast_forward_obstacle};
 pub use options::{
     IncidentId, IncidentTimes, PlanOptions, Sampling, UNLIMITED_DURATION, UnplannedCase,
 };

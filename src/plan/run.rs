@@ -74,7 +74,7 @@ impl RunPlan {
         if options.is_auto_sized() && needed_effort > options.effort.max(1.0) {
             return Err(PlanError::OverBudget {
                 needed_effort: needed_effort.ceil(),
-                unsteadiness: fast_forward::unsteadiness(case).filter(|_| case.has_incidents()),
+                unsteadiness: fast_forward::fast_forward_obstacle(case),
             });
         }
         let mut rounds = Rounds::growing(first_round, affordable, options.effort);

@@ -13,7 +13,7 @@
 use std::collections::BTreeMap;
 
 use edgelag_base::dist::Dist;
-use edgelag_base::{Duration, LocationIx, NamespaceIx, RateLimit, Time};
+use edgelag_base::{Duration, LocationIx, NamespaceIx, Probability, RateLimit, Time};
 use edgelag_model::cache::{EvictionSpec, PurgeSpec, Tier, TierSpec};
 use edgelag_model::case::{Case, ClientGroup, Delays, FlowStep, Namespace, TrafficStream};
 use edgelag_model::conflicts::UpdatesSpec;
@@ -238,6 +238,30 @@ pub fn existence_settling_time(case: &Case, index: NamespaceIx) -> Duration {
     } else {
         Duration::ZERO
     }
+}
+
+/// Returns true if each key of a namespace is always equally likely to exist, whichever clients an
+/// incident speeds up or stops.
+pub(crate) fn has_steady_existence(case: &Case, index: NamespaceIx) -> bool {
+    let source = case.ultimate_source(index);
+    if !case.writers(index).any(deletes) {
+        let all_exist = case.namespaces[index].catalog.existing_fraction() == Probability::ONE;
+        return all_exist || case.write_rate(index) == 0.0;
+    }
+
+    let streams = case.writers(index).flat_map(|group| &group.streams);
+    let delete_shares: Vec<f64> = streams
+        .filter(|stream| stream.writes_per_second() > 0.0)
+        .map(|stream| stream.mix.fraction(OpKind::Delete) / stream.mix.write_fraction())
+        .collect();
+    let have_same_mix = delete_shares
+        .array_windows()
+        .all(|[a, b]| (a - b).abs() < 1e-6);
+
+    have_same_mix
+        && case.writers(index).all(|group| group.expires.is_none())
+        && initial_values(case, source).is_some()
+        && existence_settling_time(case, index) == Duration::ZERO
 }
 
 /// Estimates how many keys hold a value that will expire but hasn't yet.

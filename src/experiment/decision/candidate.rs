@@ -7,6 +7,7 @@ use edgelag_model::case::{
     Case, LocationFilter, MetricKey, MetricName, MetricSelector, Polarity, QueueImpact, Stat,
     UnmodeledQueue,
 };
+use edgelag_plan::{Unsteadiness, fast_forward_obstacle};
 use edgelag_sim::oracle::Cause;
 
 use super::assessment::Assessment;
@@ -141,6 +142,12 @@ impl<'a> Candidate<'a> {
             .iter()
             .flat_map(|results| &results.summary.unmodeled_queue);
         queues.find(|queue| queue.reach != QueueImpact::Overload)
+    }
+
+    /// Returns what prevents fast-forwarding the incidents, which would simulate every request.
+    pub fn fast_forward_obstacle(&self) -> Option<Unsteadiness> {
+        let mut cases = self.cases.iter();
+        cases.find_map(|results| fast_forward_obstacle(results.case))
     }
 }
 

@@ -459,11 +459,15 @@ impl Writer<'_> {
         }
 
         let queue = candidate.unmodeled_queue()?;
-        Some(format!(
-            "a sample can't reproduce {} {}; raise --effort, and leave `sample` and `trials` unset",
+        let mut reason = format!(
+            "a sample can't reproduce {} {}",
             escape(&queue.name),
             queue.reason
-        ))
+        );
+        if let Some(cause) = candidate.fast_forward_obstacle() {
+            reason += &format!(", and time can't be skipped because {}", cause.reason());
+        }
+        Some(reason + "; raise --effort, and leave `sample` and `trials` unset")
     }
 
     /// States a threshold check's value, its limit, and its main cause. For an inconclusive check,

@@ -12,6 +12,8 @@ use edgelag_model::case::{
     Case, Extension, Method, MetricKey, MetricName, MetricSelector, Phase, Rounds, Settling, Stage,
     Stat, TimeFilter,
 };
+use edgelag_model::workload::OpKind;
+use edgelag_plan::{Unsteadiness, fast_forward_obstacle};
 use edgelag_sim::Execution;
 use edgelag_test_support::generator::seeds;
 use edgelag_test_support::lab;
@@ -72,6 +74,7 @@ impl Results {
 
 const UNSTEADY: MissingReason = MissingReason::Untested(UntestedReason::Unsteady);
 const ERRORS: MetricKey = MetricKey::READ_ERROR_RATE;
+const NOT_FOUND: MetricKey = MetricKey::rate(OpKind::Read, MetricName::NotFound);
 
 /// Draws a store whose queues dominate its latency, a feature of its clients, and an incident.
 fn draw_scenario(seed: u64) -> String {
@@ -88,8 +91,9 @@ fn draw_scenario(seed: u64) -> String {
         "replication.primary-backup.lag = \"50ms\"\nquota.reads = \"66000/min\"",
         "replication.primary-backup = {}\ncache.edge = { ttl = \"2s\", stale_if_error = \"10s\" }",
     ];
-    const FEATURES: [&str; 6] = [
+    const FEATURES: [&str; 7] = [
         "",
+        "deletes = \"30/s\"",
         "updates = \"30/s\"",
         "sessions.users = 1000",
         "retries = { retries = 2, backoff = \"100ms\", budget = \"10%\" }",
@@ -157,6 +161,7 @@ fn compare(text: &str) -> (u64, Vec<String>) {
         MetricKey::WRITE_ERROR_RATE,
         MetricKey::THROUGHPUT,
         MetricKey::STALE_RATE,
+        NOT_FOUND,
         MetricKey::MAX_STALENESS,
         MetricKey::UTILIZATION,
         MetricKey::FLOW_FAILURES,
@@ -306,6 +311,30 @@ fn repeated_counts_are_not_evidence() {
 
     let (_, high) = results.range(ERRORS).unwrap();
     assert!((5e-5..2e-3).contains(&high), "{high}");
+}
+
+/// With three writes for every delete, a quarter of the keys are absent, in a peak or not. That
+/// drifts if the store starts full, or if only some of the clients delete.
+#[test]
+fn deletes_are_steady_if_every_client_has_the_same_mix() {
+    const WRITES: &str = "writes = \"150/s\"";
+    const DELETES: &str = "deletes = \"50/s\"";
+    let scenario = |writers: &str| single_replica("", &format!("{writers}\n{DOUBLED}"));
+
+    let steady = scenario(&format!("{WRITES}\n{DELETES}"));
+    let absent = Results::new(shortened(&steady)).get(NOT_FOUND);
+    let absent = absent.unwrap().value();
+    assert!((0.23..0.27).contains(&absent), "{absent}");
+
+    for text in [
+        steady.replace("keys = 1000", "keys = { count = 1000, existing = 1 }"),
+        scenario(&format!(
+            "{WRITES}\n[client.janitor]\nat = \"IAD\"\n{DELETES}"
+        )),
+    ] {
+        let case = plan(&text, Method::Full);
+        assert_eq!(fast_forward_obstacle(&case), Some(Unsteadiness::Existence));
+    }
 }
 
 /// The bucket of 100,000 drains at 333/s, so errors start 300 s into the peak.
