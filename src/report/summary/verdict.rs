@@ -21,7 +21,7 @@ use super::rows::MetricRole;
 use super::setup::format_rate;
 use super::text::list;
 use crate::text::format::capitalized;
-use crate::text::numbers::limit;
+use crate::text::numbers::{is_uncertain, limit};
 
 /// The verdict line lists at most this many solutions, best first. The rest appear only in the
 /// table.
@@ -470,8 +470,8 @@ impl Writer<'_> {
         Some(reason + "; raise --effort, and leave `sample` and `trials` unset")
     }
 
-    /// States a threshold check's value, its limit, and its main cause. For an inconclusive check,
-    /// adds the confidence interval and advice.
+    /// States a threshold check's value, its limit, and its main cause. Adds the confidence interval
+    /// if the value is uncertain, and advice if the check is inconclusive.
     pub(super) fn describe_check(&mut self, case: usize, check: &Check) -> String {
         let (run, matrix) = (self.run, self.matrix);
         let selector = &check.threshold.selector;
@@ -502,7 +502,7 @@ impl Writer<'_> {
         };
 
         let mut remarks = Vec::new();
-        if check.status == Status::Inconclusive {
+        if check.status == Status::Inconclusive || is_uncertain(metric, value) {
             let range = run.undecided_range(metric, value);
             remarks.extend(range.map(|range| match range.strip_prefix("≤ ") {
                 Some(bound) => format!("up to {bound} possible"),

@@ -104,31 +104,20 @@ pub(crate) fn missing_text(reason: MissingReason) -> &'static str {
 /// Returns true if `value` is noisy enough to need the `~` marker in tables that omit confidence
 /// intervals. Negligible values, lower bounds, and maxima are never marked.
 pub(crate) fn is_uncertain(metric: MetricKey, value: &MetricValue) -> bool {
-    // In a bimodal distribution, a percentile can sit at one end of its confidence interval, so the
-    // half-width alone understates the error.
-    let interval = value.confidence_interval();
-    let may_be_far_lower = metric.unit() == Unit::Seconds
-        && value.value() > metric.floor()
-        && interval.is_some_and(|(low, _)| low < value.value() / 2.0);
-    !value.is_lower_bound
-        && value.value().is_finite()
+    let estimate = value.value();
+    let is_wide = |(low, high): (f64, f64)| high > metric.floor() && high - low > estimate;
+    // A percentile of a bimodal distribution, or a rate near 100%, can sit at one end of its
+    // confidence interval, so the width alone understates the error.
+    let may_be_far_lower = |(low, _)| estimate > metric.floor() && low < estimate / 2.0;
+
+    let shows_digits = estimate > 0.0
+        && estimate.is_finite()
+        && Rounded::from_metric(metric, estimate, 0).bound.is_none();
+    shows_digits
+        && !value.is_lower_bound
         && !metric.is_maximum()
-        && (may_be_far_lower || has_wide_interval(metric, &value.estimate))
-}
-
-/// Returns true if the confidence interval is wider than ±50% of the estimate. Ignores estimates
-/// that are negligible or displayed only as a bound, such as `<0.01%`.
-pub fn has_wide_interval(metric: MetricKey, estimate: &IntervalEstimate) -> bool {
-    let Some((low, high)) = estimate.interval else {
-        return false;
-    };
-    let shows_digits = estimate.value > 0.0
-        && Rounded::from_metric(metric, estimate.value, 0)
-            .bound
-            .is_none();
-    let half_width = (high - low) / 2.0;
-
-    shows_digits && high > metric.floor() && half_width > estimate.value / 2.0
+        && (value.estimate.interval.is_some_and(is_wide)
+            || value.confidence_interval().is_some_and(may_be_far_lower))
 }
 
 /// Formats a value's confidence interval, such as `24–26%`, or `≥300 ms` if it is one-sided.

@@ -156,7 +156,7 @@ fn fault_phase_reports_its_own_failure_cause() {
         for = "10min""#};
     let lines = run_summary(&format!("{DEPLOYMENT}{fault}"), "", 0).lines;
     assert!(
-        lines[1].starts_with("100% of flows of deploy fail during the fault")
+        lines[1].starts_with("~100% of flows of deploy fail during the fault")
             && lines[1].ends_with("(cause: request error)"),
         "{lines:#?}"
     );

@@ -204,3 +204,24 @@ fn outage_at_the_busiest_location_is_not_everywhere() {
     assert!(line.starts_with("Reads are down for "), "{line}");
     assert!(line.contains(" in ap-northeast-1"), "{line}");
 }
+
+/// Two failures in two flows are enough to fail, but only show that the rate is above √5% = 22%.
+#[test]
+fn verdict_on_very_few_flows_shows_its_interval() {
+    let scenario = indoc! {"
+        trials = 2
+        duration = '20s'
+        require = ['flow_failures < 1%']
+        [namespace.db]
+        keys = 1000
+        replicas = ['IAD', 'FRA']
+        replication.primary-backup.lag = '1s'
+        [client.save]
+        at = 'FRA'
+        arrivals.every = '20s'
+        steps = [{ write = 'db' }, { read = 'db' }]"};
+    let summary = run_summary(scenario, "", 1);
+
+    let line = &summary.lines[0];
+    assert!(line.contains("100% of flows fail (95% CI 22"), "{line}");
+}
