@@ -76,7 +76,10 @@ pub(super) fn setup_lines(run: &DecidedRun) -> Vec<SetupLine> {
             })),
         ),
         ("Flow", truncate_lines(flows(candidates))),
-        ("Fault", common_lines(candidates, faults)),
+        (
+            "Fault",
+            common_lines(candidates, |candidate| faults(candidate, candidates)),
+        ),
         (
             "Peak",
             common_lines(candidates, |candidate| peaks(candidate.case())),
@@ -147,8 +150,11 @@ fn common_phrases(
 }
 
 /// Returns the lines shared by all candidates, plus a note if any candidate has additional ones.
-fn common_lines(candidates: &[Candidate], describe: fn(&Candidate) -> Vec<String>) -> Vec<String> {
-    let common = common_phrases(candidates, describe);
+fn common_lines(
+    candidates: &[Candidate],
+    describe: impl Fn(&Candidate) -> Vec<String>,
+) -> Vec<String> {
+    let common = common_phrases(candidates, &describe);
     let has_others = candidates
         .iter()
         .any(|candidate| describe(candidate).len() > common.len());
@@ -557,8 +563,15 @@ fn describe_step(case: &Case, step: &FlowStep) -> String {
     format!("{text} ({})", details.join(", "))
 }
 
-/// Describes each fault on one line, with all of its alternative locations and start times.
-fn faults(candidate: &Candidate) -> Vec<String> {
+/// Describes each fault on one line, with all of its alternative locations and start times. Says
+/// how many machines there are only if `all` candidates agree, which they don't in a search.
+fn faults(candidate: &Candidate, all: &[Candidate]) -> Vec<String> {
+    let sizes = |candidate: &Candidate| {
+        let namespaces = candidate.case().namespaces.iter();
+        namespaces.map(Namespace::machines).collect_vec()
+    };
+    let has_same_sizes = all.iter().map(sizes).all_equal();
+
     let mut faults: IndexMap<(String, FaultKind), Vec<(&Case, Incident)>> = IndexMap::new();
     for results in candidate
         .cases
@@ -601,15 +614,10 @@ fn faults(candidate: &Candidate) -> Vec<String> {
         } else {
             ""
         };
-        let description = format_fault(
-            kind,
-            &list_with(&targets, "or"),
-            MachineCounts::new(
-                alternatives
-                    .iter()
-                    .map(|(case, incident)| (*case, incident)),
-            ),
-        );
+        let incidents = alternatives.iter();
+        let mut machines = MachineCounts::new(incidents.map(|(case, it)| (*case, it)));
+        machines.total = machines.total.filter(|_| has_same_sizes);
+        let description = format_fault(kind, &list_with(&targets, "or"), machines);
         lines.push(format!("{name}: {description} {timing}{rule}"));
     }
     lines

@@ -225,3 +225,24 @@ fn verdict_on_very_few_flows_shows_its_interval() {
     let line = &summary.lines[0];
     assert!(line.contains("100% of flows fail (95% CI 22"), "{line}");
 }
+
+#[test]
+fn search_for_machines_still_names_the_fault() {
+    let scenario = indoc! {"
+        require = ['utilization < 80%']
+        minimize = 'machines'
+        client.app = { at = 'IAD', reads = '30/s' }
+        fault.node = { what.replica-down.at = 'IAD.2', for = '20s' }
+        [namespace.db]
+        keys = 100_000
+        replicas = { IAD = 2 }
+        replication = 'multi-primary'
+        concurrency = 1
+        service = '100ms'"};
+    let text = run_summary(scenario, "", 0).to_text(&[]);
+
+    assert!(
+        text.contains("node: replica in Washington.2 down"),
+        "{text}"
+    );
+}
