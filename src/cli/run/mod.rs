@@ -284,7 +284,9 @@ fn report_interruption(runner: &TrialRunner) {
         runner.format_saved_count(),
         display_path(&journal.path())
     );
-    if journal.header().shard.is_none() {
+    // Trials that proved too short are saved too, but the longer ones replace them.
+    let has_results = journal.trials().next().is_some();
+    if has_results && journal.header().shard.is_none() {
         let dir = rerun::quote(&journal.dir().display().to_string());
         message.push_str(&format!(
             "\n  = help: for the results so far: edgelag report {dir}"
