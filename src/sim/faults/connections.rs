@@ -89,7 +89,7 @@ impl<'a> Faults<'a> {
     /// `at`, if any.
     fn last_link_failures(&self, ends: Endpoints, at: Time) -> impl Iterator<Item = Occurrence> {
         (0..).zip(self.specs).filter_map(move |(index, fault)| {
-            if !failed_links(fault)?.affects(ends.from, ends.to) {
+            if !failed_links(&fault.effect)?.affects(ends.from, ends.to) {
                 return None;
             }
 

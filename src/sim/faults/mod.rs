@@ -44,13 +44,13 @@ pub(crate) struct ActiveFault<'a> {
 impl ActiveFault<'_> {
     /// Returns whether this fault drops every message on the directed link `from` → `to`.
     pub(crate) fn cuts(&self, from: LocationIx, to: LocationIx) -> bool {
-        failed_links(self.fault).is_some_and(|ends| ends.affects(from, to))
+        failed_links(&self.fault.effect).is_some_and(|ends| ends.affects(from, to))
     }
 }
 
-/// Returns the links that `fault` takes down, if any.
-fn failed_links(fault: &Fault) -> Option<&LinkEnds> {
-    match &fault.effect {
+/// Returns the links that `effect` takes down, if any.
+fn failed_links(effect: &FaultEffect) -> Option<&LinkEnds> {
+    match effect {
         FaultEffect::Link {
             ends,
             impairment: LinkImpairment::Down,
@@ -253,6 +253,13 @@ impl<'a> Faults<'a> {
             .min()
     }
 
+    /// Returns when the link between two locations next fails in either direction, at or after `now`.
+    pub(crate) fn next_cut(&self, now: Time, [a, b]: [LocationIx; 2]) -> Option<Time> {
+        self.next_start(now, |effect| {
+            failed_links(effect).is_some_and(|ends| ends.affects(a, b) || ends.affects(b, a))
+        })
+    }
+
     /// Returns the first start time at or after `now` for the fault at index `fault`.
     fn next_start_for(&self, fault: u16, now: Time) -> Option<Time> {
         let first = self
@@ -318,7 +325,8 @@ impl<'a> Faults<'a> {
             let fault = &self.specs[usize::from(occurrence.fault)];
             occurrence.until > since
                 && (occurrence.until..occurrence.until + fault.detection_time).contains(&now)
-                && failed_links(fault).is_some_and(|ends| ends.affects(a, b) || ends.affects(b, a))
+                && failed_links(&fault.effect)
+                    .is_some_and(|ends| ends.affects(a, b) || ends.affects(b, a))
         })
     }
 
@@ -327,7 +335,7 @@ impl<'a> Faults<'a> {
     pub(crate) fn is_cut_at(&self, location: LocationIx) -> bool {
         self.active
             .iter()
-            .filter_map(|active| failed_links(active.fault))
+            .filter_map(|active| failed_links(&active.fault.effect))
             .any(|ends| ends.from[location])
     }
 
@@ -357,7 +365,7 @@ impl<'a> Faults<'a> {
     pub(crate) fn any_partition_detected(&self) -> bool {
         self.active
             .iter()
-            .any(|active| active.is_detected && failed_links(active.fault).is_some())
+            .any(|active| active.is_detected && failed_links(&active.fault.effect).is_some())
     }
 
     /// Returns the latency that slowdown faults add to each outbound message from `location`.

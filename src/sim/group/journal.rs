@@ -49,7 +49,12 @@ impl ReplicaGroup<'_> {
         let transfer = &self.membership[replica].transfer;
         let Some(journal) = &self.journal else {
             let is_new = |write: &MissedWrite| transfer.newest(write.key) != Some(write.version);
-            return missed.iter().copied().filter(is_new).collect();
+            let mut writes: Vec<_> = missed.iter().copied().filter(is_new).collect();
+
+            // Keys are numbered by popularity, which a real transfer knows nothing about.
+            let hash = self.stream.named("transfer order");
+            writes.sort_by_key(|write| hash.substream(write.key.0.into()).bits());
+            return writes;
         };
 
         let unapplied = self.unapplied.newest(&[replica]);

@@ -210,7 +210,7 @@ pub(crate) enum TransferProgress {
     Partial,
     /// The transfer is over. The message lists every key, including those of the earlier ones.
     Complete,
-    /// The sender went down mid-transfer.
+    /// One of the two replicas, or the link between them, failed mid-transfer.
     Interrupted,
 }
 

@@ -220,6 +220,7 @@ impl ReplicaGroup<'_> {
         let source = self.source_for(context, replica)?;
         if source == replica
             || !self.membership[source].is_up()
+            || !self.membership[replica].is_up()
             || self.replica_term(source) != self.replica_term(replica)
         {
             return None;
@@ -236,34 +237,25 @@ impl ReplicaGroup<'_> {
         let sent_after = self.transfer_times(context, &writes);
         let transfer = sent_after.last().copied().unwrap_or_default();
 
-        let term = self.replica_term(source);
-        let outage = |at: ReplicaIx, within: Duration| {
-            context.first_outage(self.id, self.placement.at[at], now + within)
-        };
-        let interruption = outage(source, transit.held + transfer);
+        let starts_at = now + transit.held;
+        let interruption = self.first_interruption(context, source, replica, starts_at + transfer);
         let response = |sent_after: Duration, missed, progress| CatchUpResponse {
             arrives_at: now + (transit.delay + sent_after),
-            term,
+            term: self.replica_term(source),
             missed,
             progress,
         };
 
+        let sending_time = interruption.map_or(transfer, |at| at.since(starts_at));
         let part_length = MIN_PART.max(Duration::from_nanos(transfer.as_nanos() / MAX_PARTS));
         let mut responses = Vec::new();
         let (mut part_start, mut part_due) = (0, part_length);
         for (index, &after) in sent_after.iter().enumerate() {
-            if !(part_due..transfer).contains(&after) {
-                continue;
+            if (part_due..sending_time).contains(&after) {
+                let part = newest_of_each_key(&writes[part_start..=index]);
+                responses.push(response(after, part, TransferProgress::Partial));
+                (part_start, part_due) = (index + 1, after + part_length);
             }
-            // Parts that followed a lost one would leave a gap in the log.
-            let mut ends = [source, replica].into_iter();
-            if ends.any(|at| outage(at, transit.delay + after).is_some()) {
-                break;
-            }
-
-            let part = newest_of_each_key(&writes[part_start..=index]);
-            responses.push(response(after, part, TransferProgress::Partial));
-            (part_start, part_due) = (index + 1, after + part_length);
         }
 
         responses.push(match interruption {
@@ -274,6 +266,23 @@ impl ReplicaGroup<'_> {
             },
         });
         Some(responses)
+    }
+
+    /// Returns when either replica or the link between them next fails, if that is by `sent_at`.
+    fn first_interruption(
+        &self,
+        context: &Context,
+        source: ReplicaIx,
+        replica: ReplicaIx,
+        sent_at: Time,
+    ) -> Option<Time> {
+        let ends = [source, replica].map(|end| self.placement.at[end]);
+        let outages = ends.map(|at| context.first_outage(self.id, at, sent_at));
+
+        let faults = context.faults.as_ref()?;
+        let cut = faults.next_cut(context.now(), ends);
+        let cut = cut.filter(|&at| at < sent_at);
+        outages.into_iter().chain([cut]).flatten().min()
     }
 
     /// Returns how far into a transfer of `writes` each of them has been sent.

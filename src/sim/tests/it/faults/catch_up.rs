@@ -1,6 +1,6 @@
 //! Tests how replicas catch up on the writes they missed during a fault.
 
-use indoc::formatdoc;
+use indoc::{formatdoc, indoc};
 
 use edgelag_base::{Duration, Time};
 use edgelag_scenario::{self as scenarios, Scenario};
@@ -182,6 +182,83 @@ fn missed_writes_are_stored_as_they_arrive() {
             "{rate}{servers}: {behind}"
         );
     }
+}
+
+/// A follower misses 1,000 writes, and gets 100 per second from 20 s on. Whatever interrupts that from
+/// 22 s to 32 s, it has only the first 200 when it can go on.
+#[test]
+fn transfer_makes_no_progress_while_interrupted() {
+    for fault in [
+        "replica-down.at = 'a'",
+        "replica-down.at = 'b'",
+        "partition.at = 'a'",
+        "link-down = { from = 'a', to = 'b' }",
+    ] {
+        let text = scenario()
+            .trials(1)
+            .times("0s", "70s")
+            .network("rtt.constant = '1ms'")
+            .replicas("a b", "primary-backup = { primary = 'a' }")
+            .table(
+                "fault.outage",
+                "what.replica-down.at = 'b', start = '10s', for = '10s'",
+            )
+            .table(
+                "fault.second",
+                &format!("what.{fault}, start = '22s', for = '10s', detection_time = '0s'"),
+            )
+            .with("catch_up.rate = '100/s'")
+            .clients(
+                "writer",
+                "a",
+                "arrivals.bursts = { at = ['10s'], for = '10s', rate = '100/s' }, mix.write = 1",
+            )
+            .clients("reader", "b", "arrivals.every = '100ms'");
+        let history = first_history(&load(&text.text()).cases[0]);
+
+        let behind_at = |seconds| {
+            let time = Time::ZERO + Duration::from_secs(seconds);
+            let mut reads = history.records.iter().filter(|record| !record.is_write());
+            let read = reads.find(|read| read.started_at >= time).unwrap();
+            read.versions_behind()
+        };
+        let done = behind_at(20) - behind_at(33);
+        assert!((160..=310).contains(&done), "{fault}: {done}");
+        assert_eq!(behind_at(69), 0, "{fault}");
+    }
+}
+
+/// Writes are uniform, so it can't matter which keys the readers prefer. The follower is behind on 63%
+/// of the keys, and takes 31 s to receive them. On average, half of them are still missing.
+#[test]
+fn popular_keys_do_not_catch_up_first() {
+    let text = indoc! {"
+        duration = '62s'
+        warmup = '0s'
+        trials = 1
+        fault.outage = { what.replica-down.at = 'FRA', start = '10s', for = '20s' }
+        client.reader = { at = 'FRA', reads = '100/s' }
+        [client.writer]
+        at = 'IAD'
+        arrivals.bursts = { at = ['10s'], for = '20s', rate = '250/s' }
+        mix.write = 1
+        write_keys.popularity = 'uniform'
+        [namespace.kv]
+        keys = { count = 5000, popularity.zipf = 0.7 }
+        replicas = ['IAD', 'FRA']
+        replication.multi-primary.fan_out = 'log'
+        catch_up.rate = '100/s'
+    "};
+    let history = first_history(&load(text).cases[0]);
+
+    let recovered_at = Time::ZERO + Duration::from_secs(31);
+    let reads = history.records.iter().filter(|record| !record.is_write());
+    let reads: Vec<_> = reads
+        .filter(|read| read.started_at > recovered_at)
+        .collect();
+    let stale = reads.iter().filter(|read| read.versions_behind() > 0);
+    let rate = stale.count() as f64 / reads.len() as f64;
+    assert!((0.26..0.36).contains(&rate), "{rate}");
 }
 
 /// Presets model real systems, which repair missed writes, so none may stay stale after an outage.
