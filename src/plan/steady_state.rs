@@ -258,8 +258,12 @@ pub(crate) fn has_steady_existence(case: &Case, index: NamespaceIx) -> bool {
         .array_windows()
         .all(|[a, b]| (a - b).abs() < 1e-6);
 
+    // An update takes two requests, so an incident fails more of them than of the deletes.
+    let is_plain =
+        |group: &ClientGroup| group.expires.is_none() && group.mix.fraction(OpKind::Update) == 0.0;
+
     have_same_mix
-        && case.writers(index).all(|group| group.expires.is_none())
+        && case.writers(index).all(is_plain)
         && initial_values(case, source).is_some()
         && existence_settling_time(case, index) == Duration::ZERO
 }

@@ -314,7 +314,7 @@ fn repeated_counts_are_not_evidence() {
 }
 
 /// With three writes for every delete, a quarter of the keys are absent, in a peak or not. That
-/// drifts if the store starts full, or if only some of the clients delete.
+/// drifts if the store starts full, or if an incident can hit the deletes and the writes differently.
 #[test]
 fn deletes_are_steady_if_every_client_has_the_same_mix() {
     const WRITES: &str = "writes = \"150/s\"";
@@ -328,6 +328,7 @@ fn deletes_are_steady_if_every_client_has_the_same_mix() {
 
     for text in [
         steady.replace("keys = 1000", "keys = { count = 1000, existing = 1 }"),
+        steady.replace("writes = ", "updates = "),
         scenario(&format!(
             "{WRITES}\n[client.janitor]\nat = \"IAD\"\n{DELETES}"
         )),
