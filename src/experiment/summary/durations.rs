@@ -15,6 +15,10 @@ use edgelag_stats::{
 use super::scope_table::{NANOS_PER_SECOND, ScopeTable};
 use crate::trials::per_trial;
 
+/// The fewest simulated values whose mean gets a confidence interval. Durations cluster, such as around
+/// each retry, so a handful can agree closely and still be far from the mean.
+const MIN_VALUES: f64 = 10.0;
+
 pub(super) struct Percentile {
     pub(super) stat: Stat,
     pub(super) nanos: TrialEstimate,
@@ -66,7 +70,15 @@ pub(super) fn add_distribution(
         name: metric,
         stat: Stat::Mean,
     };
-    table.add(key, mean(trials));
+    let min_count = MIN_VALUES * table.metric_weight(op, metric);
+    let mean = mean(trials).map(|mut mean| {
+        if (mean.estimate.n as f64) < min_count {
+            mean.estimate.interval = None;
+            return TrialEstimate::without_variation(mean.estimate);
+        }
+        mean
+    });
+    table.add(key, mean);
     add_percentiles(table, op, metric, trials);
     add_maximum(table, op, metric, trials);
 }

@@ -9,7 +9,7 @@ mod rare_events;
 use edgelag_experiment::{self as experiment, MetricComparison, Scope, Summary};
 use edgelag_stats::IntervalEstimate;
 use edgelag_test_support::fixtures::coverage::{STALE_RATE, covers, ttl_scenario};
-use edgelag_test_support::lab::{FindByName, load_with, metric_key, run_cases};
+use edgelag_test_support::lab::{FindByName, all_rows, load_with, metric_key, run_cases};
 use edgelag_test_support::scenario_text::scenario;
 
 const SEEDS: u32 = 400;
@@ -189,4 +189,27 @@ fn percentile_intervals_cover_true_value() {
     assert_nominal_coverage("mean", mean);
     assert_nominal_coverage("median", median);
     assert_nominal_coverage("99th percentile", p99);
+}
+
+/// Half of the reads take 10 ms, and half take 100 ms. Three that happen to agree must not rule out
+/// the mean of 55 ms.
+#[test]
+fn mean_of_a_few_values_is_not_certain() {
+    let text = "
+        trials = 3
+        duration = '10s'
+        network.rtt.constant = '90ms'
+        namespace.kv = { keys = 1, replicas = ['IAD'], service = '10ms' }
+        client.app = { at = ['IAD', 'FRA'], reads = '0.1/s' }";
+
+    let misses = (1..=100).filter(|seed| {
+        let scenario = load_with(text, &[format!("seed={seed}")]);
+        let rows = all_rows(&run_cases(&scenario));
+        let mut means = rows.iter().filter(|row| {
+            row.metric_key() == metric_key("read", "latency", "mean")
+                && row.scope().location().is_none()
+        });
+        means.any(|row| row.estimate.interval.is_some() && !covers(row.estimate.interval, 0.055))
+    });
+    assert!(misses.count() <= 5);
 }
