@@ -101,7 +101,8 @@ pub(crate) struct ClientSpec {
     /// Client-side timeout. When it expires, the client retries or gives up, but doesn't cancel the
     /// in-flight request. None by default.
     pub(crate) timeout: Option<Spanned<Duration>>,
-    /// Request hedging, which sends a duplicate request when a read is slow. Off by default.
+    /// Request hedging: a slow read is sent again at the nearest other location in `at`, or at the same
+    /// one if there is none. Off by default.
     pub(crate) hedge: Option<Spanned<Hedge>>,
 }
 
