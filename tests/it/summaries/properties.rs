@@ -134,9 +134,10 @@ fn assert_valid_summary(scenario: &GeneratedScenario) -> usize {
         assert!(labels.contains(&label), "no {label} in the table:\n{text}");
     }
 
-    // A run with an overloaded link produces no estimates.
+    // A run with an overloaded link, or with no operation after its warm-up, produces no estimates.
     if !dir.join("out/summary.csv").exists() {
-        assert!(text.contains("can't keep up"), "{text}");
+        let is_empty = summary.lines[0].starts_with("No results");
+        assert!(is_empty || text.contains("can't keep up"), "{text}");
         return 0;
     }
 
