@@ -142,11 +142,11 @@ fn assert_valid_summary(scenario: &GeneratedScenario) -> usize {
     }
 
     let mut failures = observed_failures(&dir.table("out/summary.csv"));
-    // With one row per case, there is only room for the most severe sign of an outage.
+    // With one row per case or phase, there is only room for the most severe sign of an outage.
     if summary.tables[0]
         .rows
         .iter()
-        .any(|row| row.name.starts_with("seed"))
+        .any(|row| row.name.starts_with("seed") || row.name == "Normal")
     {
         let has_downtime = failures.contains(&"downtime");
         failures.retain(|&label| label != "failed" && !(has_downtime && label == "errors"));
