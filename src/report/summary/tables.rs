@@ -22,7 +22,7 @@ use super::verdict::threshold_usage;
 use crate::charts::table::Gauge;
 use crate::charts::values::round_for_chart;
 use crate::text::format::capitalized;
-use crate::text::numbers::{NOT_SIMULATED, UNCERTAIN, limit};
+use crate::text::numbers::{NOT_SIMULATED, UNCERTAIN, is_uncertain, limit};
 
 /// A table with more cases than this shows only the best [`TRUNCATED_CASES`].
 const MAX_CASES: usize = 30;
@@ -604,7 +604,8 @@ impl<'a> Layout<'a> {
             table_cell.text = self.run.text_without_interval(metric, value);
         }
         let shows_bound = value.is_lower_bound && (self.is_verbose || cell.status.is_some());
-        if (shows_bound || cell.status == Some(Status::Inconclusive))
+        let needs_range = |status| status == Status::Inconclusive || is_uncertain(metric, value);
+        if (shows_bound || cell.status.is_some_and(needs_range))
             && let Some(range) = self.run.undecided_range(metric, value)
         {
             table_cell.text += &format!(" ({range})");
