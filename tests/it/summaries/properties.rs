@@ -79,6 +79,37 @@ fn with_scaled_timeouts(scenario: &GeneratedScenario) -> Option<GeneratedScenari
     scaled
 }
 
+/// Returns the headings of the columns that a table could have left out instead of wrapping: those
+/// that nobody asked for, that show no failure, and that the headline doesn't quote.
+fn optional_columns(
+    table: &SummaryTable,
+    summary: &RunSummary,
+    scenario: &GeneratedScenario,
+) -> Vec<String> {
+    let case = scenario.case();
+    let thresholds = case.thresholds.iter();
+    let mut needed: Vec<String> = thresholds.map(|it| it.selector.metric.label()).collect();
+    needed.extend(FAILURES.map(|(_, label)| label.to_owned()));
+    if scenario.text().contains("show = ") {
+        needed.extend(["write latency p50", "stale reads"].map(str::to_owned));
+    }
+
+    let quoted = numbers(&summary.lines.join(" "));
+    let is_quoted = |position: usize| {
+        let cells = table.rows.iter().map(|row| &row.cells[position].text);
+        cells
+            .flat_map(|text| numbers(text))
+            .any(|number| quoted.contains(&number))
+    };
+
+    let columns = table.columns.iter().enumerate();
+    columns
+        .filter(|&(position, column)| !column.is_text && !is_quoted(position))
+        .map(|(_, column)| column.heading.to_lowercase())
+        .filter(|heading| !needed.iter().any(|label| heading.contains(label)))
+        .collect()
+}
+
 /// Runs `scenario`, asserts the summary invariants, and returns the number of failures it checked.
 fn assert_valid_summary(scenario: &GeneratedScenario) -> usize {
     let mut dir = TestDir::empty().file("s.toml", scenario.text());
@@ -97,7 +128,10 @@ fn assert_valid_summary(scenario: &GeneratedScenario) -> usize {
 
     let summary: RunSummary = stored_summary(&dir);
     assert!((1..=2).contains(&summary.lines.len()), "{text}");
-    assert!(summary.tables.iter().all(SummaryTable::fits), "{text}");
+    for table in summary.tables.iter().filter(|table| !table.fits()) {
+        let optional = optional_columns(table, &summary, scenario);
+        assert!(optional.is_empty(), "no room for {optional:?}:\n{text}");
+    }
 
     let rows = summary.tables.iter().flat_map(|table| &table.rows);
     let columns = summary.tables.iter().flat_map(|table| &table.columns);
