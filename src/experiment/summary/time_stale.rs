@@ -86,16 +86,23 @@ pub(super) fn add_windows(
     }
 }
 
-/// Estimates the mean window in seconds. If no write was ever stale, the ones that the trials could
-/// have missed may be stale for as long as the scenario allows.
+/// Estimates the mean window in seconds. However closely the observed windows agree, the interval
+/// allows for the rare write that finds its key in a cache.
 fn mean_window(trials: &[&Histogram], longest: MaxStaleness) -> Option<TrialEstimate> {
     let mean = durations::mean(trials)?;
-    if longest.bound == Duration::MAX {
+
+    // If no write was ever stale, only the scenario can tell how long one could be.
+    let rare_window = if mean.estimate.value == 0.0 {
+        longest.bound
+    } else {
+        longest.if_cached
+    };
+    if rare_window == Duration::MAX {
         return Some(mean);
     }
 
     let writes = mean.estimate.n as f64 / longest.weight;
-    Some(mean.with_observations_if_zero(writes, longest.bound.as_secs_f64()))
+    Some(mean.with_observations(writes, rare_window.as_secs_f64()))
 }
 
 /// Counts the reads, probes, and tracked writes that could have revealed staleness.

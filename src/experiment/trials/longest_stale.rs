@@ -4,7 +4,7 @@
 //! whether to trust their projected lifetimes.
 
 use edgelag_base::{Duration, NamespaceIx};
-use edgelag_model::case::{Case, NamespacePlan};
+use edgelag_model::case::{Case, Namespace, NamespacePlan};
 use edgelag_model::workload::OpKind;
 use edgelag_plan::guarantees::{TailAssumption, staleness_bound};
 use edgelag_sim::counters::{LocationCounters, StaleTimes, WeightSums};
@@ -18,6 +18,9 @@ pub(crate) struct MaxStaleness {
     pub(crate) nanos: u64,
     /// The scenario's staleness bound, or [`Duration::MAX`] if unbounded.
     pub(crate) bound: Duration,
+    /// How long a write can stay stale if it finds its key in a cache, which the trials may never
+    /// see. If nothing limits that, it's the longest time that they did see.
+    pub(crate) if_cached: Duration,
     /// Whether right-censoring is significant, meaning that longer trials might reveal much higher
     /// staleness.
     is_censored: bool,
@@ -40,9 +43,17 @@ impl MaxStaleness {
 
         let tail = TailAssumption::for_month(case, index, trials.longest_queue_wait());
         let is_censored = evidence.is_censored(case);
+        let nanos = evidence.longest(is_censored);
+        let bound = staleness_bound(case, index, tail);
+
+        let if_cached = match cache_lifetime(&case.namespaces[index]).min(bound) {
+            Duration::MAX => Duration::from_nanos(nanos),
+            limit => limit,
+        };
         MaxStaleness {
-            nanos: evidence.longest(is_censored),
-            bound: staleness_bound(case, index, tail),
+            nanos,
+            bound,
+            if_cached,
             is_censored,
             weight: WeightSums::typical(
                 trial_counters
@@ -97,6 +108,14 @@ impl MaxStaleness {
     pub(crate) fn observed(self, trials: &[&StaleTimes]) -> KaplanMeier {
         KaplanMeier::new(&per_trial(trials, |times| &times.sample), self.weight)
     }
+}
+
+/// Returns how long it takes until every entry in every tier has been renewed.
+pub(crate) fn cache_lifetime(namespace: &Namespace) -> Duration {
+    let lifetimes = namespace
+        .tiers()
+        .map(|tier| tier.lifetimes().max_until_renewal());
+    lifetimes.fold(Duration::ZERO, |sum, lifetime| sum + lifetime)
 }
 
 /// Maximum staleness by observation type, in nanoseconds. A field is 0 if it has no observations.

@@ -16,7 +16,7 @@ use edgelag_sim::counters::{HealthSeries, STALL_TIME};
 use edgelag_stats::{Counts, IntervalEstimate, UNSEEN_EVENTS, estimate_ratio};
 
 use super::{CONFIRMATION_MARGIN, Recovery, Scan, Signal, Signals, is_isolated};
-use crate::trials::{CaseTrials, EffectiveSample, per_trial};
+use crate::trials::{CaseTrials, EffectiveSample, cache_lifetime, per_trial};
 
 /// A signal that is shown to be within this fraction of its baseline is normal. It's twice
 /// the CUSUM's tolerance, so that enough trials always settle one of the two tests.
@@ -334,14 +334,6 @@ fn repair_time(namespace: &Namespace) -> Duration {
     } else {
         Duration::MAX
     }
-}
-
-/// Returns how long it takes until every entry in every tier has been renewed.
-pub(super) fn cache_lifetime(namespace: &Namespace) -> Duration {
-    let lifetimes = namespace
-        .tiers()
-        .map(|tier| tier.lifetimes().max_until_renewal());
-    lifetimes.fold(Duration::ZERO, |sum, lifetime| sum + lifetime)
 }
 
 fn seconds(time: Duration) -> f64 {

@@ -23,8 +23,8 @@ use edgelag_sim::counters::{HealthBin, Merge, Periods};
 use edgelag_stats::{Baseline, Counts, IntervalEstimate, estimate_by_jackknife};
 
 use super::{into_batches, leave_out};
-use crate::trials::CaseTrials;
-use evidence::{Evidence, cache_lifetime, health, later_of, reaction_time};
+use crate::trials::{CaseTrials, cache_lifetime};
+use evidence::{Evidence, health, later_of, reaction_time};
 use overlap::Overlap;
 
 /// A signal within this fraction of its baseline is back to normal.

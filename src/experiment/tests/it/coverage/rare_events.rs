@@ -147,6 +147,45 @@ fn intervals_cover_stale_rate_with_rare_writes() {
     assert_min_coverage("stale rate, few writes", covered_count);
 }
 
+/// A backup is stale for 100 ms after every write. Its cache holds the key with a probability of
+/// λT / (1 + λT), and then for another T / 2 on average. That happens to one of the 200 writes in a
+/// typical run, but accounts for most of the mean.
+#[test]
+#[ignore = "slow"]
+fn intervals_cover_mean_staleness_with_rarely_cached_keys() {
+    let bounded = r#"
+        trials = 10
+        warmup = "120s"
+        duration = "320s"
+        locations.own = { edge = {}, origin = {} }
+        network.rtt.constant = "200ms"
+        [namespace.kv]
+        keys.count = 1000
+        replicas = ["origin", "edge"]
+        cache.edge.ttl = "60s"
+        [namespace.kv.replication.primary-backup]
+        primary = "origin"
+        mode = "asynchronous"
+        read_from = "nearest"
+        [client.readers]
+        at = "edge"
+        reads = "5/min"
+        [client.writers]
+        at = "origin"
+        writes = "0.1/s"
+    "#;
+    // A limited link removes the staleness bound, even if it's never busy.
+    let unbounded = format!("{bounded}[site.edge]\nat = 'edge'\nbandwidth = '1Gbit/s'");
+
+    let (ttl, reads_per_ttl) = (60.0, 0.005);
+    let true_value = 0.1 + reads_per_ttl / (1.0 + reads_per_ttl) * ttl / 2.0;
+    let staleness = |summary: &Summary| [summary.find("kv", "read", "staleness", "mean").unwrap()];
+    for (label, text) in [("bounded", bounded), ("unbounded", &unbounded)] {
+        let [covered_count] = count_covered(text, staleness, [true_value]);
+        assert_min_coverage(&format!("mean of {label} staleness"), covered_count);
+    }
+}
+
 /// Confidence intervals must cover a rare, bursty rejection rate with only 4,000 requests over ten
 /// trials. One server with eight queue slots is M/M/1/9, so at ρ = 0.5 the blocking probability is
 /// (1 − ρ) ρ^9 / (1 − ρ^10), about 1 in 1,000.
