@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Keeps the command output and images in the README and the guide up to date.
 
-    docs/update.py [--check] [--edgelag PATH]
+    docs/update.py [--check] [--edgelag PATH] [--keep-output PAGE...]
 
 An HTML comment before a block selects the block's contents:
 
@@ -14,6 +14,7 @@ PARTS is `all` or a list of 1-based paragraph numbers with optional line ranges.
 `2:1-4` selects lines 1 to 4 of paragraph 2. Omitted lines appear as `…`.
 
 With --check, the script leaves the docs unchanged and exits with 1 if a page is out of date.
+With --keep-output, it doesn't run the commands of the given pages, such as `choose-a-ttl`.
 
 Each page's commands run in target/guide/PAGE, which initially contains only `scenarios`.
 """
@@ -148,8 +149,8 @@ def render_table(block):
     return block["start"] + TABLES[block["name"]]()
 
 
-def render_page(page, binary, directory=ROOT):
-    """Runs the page's commands and returns its text with all generated blocks refreshed."""
+def render_outputs(page, binary, directory):
+    """Runs the page's commands and returns its text with their output refreshed."""
     output = ""
 
     def run_or_show(block):
@@ -159,12 +160,10 @@ def render_page(page, binary, directory=ROOT):
             return block[0]
         return f"{block['start']}{excerpt(output, block['parts'])}```"
 
-    page = BLOCK.sub(run_or_show, page)
-    page = QUOTE.sub(render_quote, page)
-    return TABLE.sub(render_table, page)
+    return BLOCK.sub(run_or_show, page)
 
 
-def update_pages(binary, write):
+def update_pages(binary, write, keep_output):
     """Refreshes all pages in parallel and returns the outdated paths."""
     # Pages with the same file name share a working directory, so run them serially.
     by_directory = {}
@@ -172,29 +171,37 @@ def update_pages(binary, write):
         by_directory.setdefault(path.stem, []).append(path)
 
     def update_all(paths):
-        return [path for path in paths if update_page(path, binary, write)]
+        return [path for path in paths if update_page(path, binary, write, keep_output)]
 
     with ThreadPoolExecutor(os.cpu_count()) as pool:
         return [path for paths in pool.map(update_all, by_directory.values()) for path in paths]
 
 
-def update_page(path, binary, write):
+def update_page(path, binary, write, keep_output):
     """Returns whether the page was outdated, and rewrites it if `write` is set."""
     text = path.read_text()
     if not re.search("^<!-- (output|published|tables?): ", text, re.M):
         return False
 
-    new_text = render_page(text, binary, make_work_dir(path))
+    new_text = text
+    if path.stem not in keep_output:
+        new_text = render_outputs(new_text, binary, make_work_dir(path))
+    new_text = QUOTE.sub(render_quote, new_text)
+    new_text = TABLE.sub(render_table, new_text)
+
     if write and new_text != text:
         path.write_text(new_text)
     return new_text != text
 
 
-def update_charts(write):
+def update_charts(write, keep_output):
     """Syncs each chart with the source at the same relative path. Returns the outdated paths."""
     outdated = []
     for path in sorted(IMAGES.rglob("*.svg")):
         name = path.relative_to(IMAGES)
+        if name.parts[0] in keep_output:
+            continue
+
         source = next(
             directory / name for directory in CHART_SOURCES if (directory / name).exists()
         )
@@ -224,12 +231,15 @@ def main():
     parser.add_argument(
         "--edgelag", type=Path, default=ROOT / "target/debug/edgelag", help="the program to run"
     )
+    parser.add_argument(
+        "--keep-output", nargs="*", default=[], metavar="PAGE", help="don't rerun these commands"
+    )
     options = parser.parse_args()
     write = not options.check
 
     shutil.rmtree(WORK_ROOT, ignore_errors=True)
-    outdated = update_pages(options.edgelag.resolve(), write)
-    outdated += update_charts(write)
+    outdated = update_pages(options.edgelag.resolve(), write, options.keep_output)
+    outdated += update_charts(write, options.keep_output)
     outdated += update_screenshots(options.edgelag.resolve(), write)
 
     for path in outdated:
