@@ -8,15 +8,17 @@ use edgelag_test_support::lab::{all_rows, load, run_cases};
 
 use super::observers::coupled;
 
-/// Adds an isolated namespace and location, both ordered first so that existing indices shift.
-fn with_unrelated(sample: &GeneratedScenario) -> GeneratedScenario {
-    let namespace = "namespace.aaa = { keys.count = 3, replicas = ['aaa'], \
-                     replication.quorum = { r = 1, w = 1 }, cache.edge.ttl = '1s' }, \
-                     client.aaa = { at = 'aaa', namespace = 'aaa', \
-                     arrivals.poisson = '20/s', mix = { read = 0.9, update = 0.1 } }";
-    sample
-        .preceded_by("locations.own.aaa = { latitude = -3.0, longitude = 33.0 }")
-        .with(namespace)
+/// Adds an isolated namespace, client group, and location, all called `name`. The name `aaa` comes
+/// first, so that existing indices shift.
+fn with_unrelated(sample: &GeneratedScenario, name: &str) -> GeneratedScenario {
+    let location = format!("locations.own.{name} = {{ latitude = -3.0, longitude = 33.0 }}");
+    let namespace = format!(
+        "namespace.{name} = {{ keys.count = 3, replicas = ['{name}'], \
+         replication.quorum = {{ r = 1, w = 1 }}, cache.edge.ttl = '1s' }}, \
+         client.{name} = {{ at = '{name}', namespace = '{name}', \
+         arrivals.poisson = '20/s', mix = {{ read = 0.9, update = 0.1 }} }}"
+    );
+    sample.preceded_by(&location).with(&namespace)
 }
 
 /// Runs the scenario and returns the summary rows for `kv`, or `None` if the scenario is invalid or
@@ -33,17 +35,32 @@ fn kv_rows(sample: &GeneratedScenario) -> Option<Vec<SummaryRow>> {
     Some(rows)
 }
 
+fn is_unfinished_recovery(row: &SummaryRow) -> bool {
+    row.metric().name() == "recovery" && row.estimate.value.is_infinite()
+}
+
 #[test]
 #[ignore = "slow"]
 fn unrelated_namespace_changes_nothing() {
     let mut compared = 0;
     coupled().check(400, |sample| {
-        let Some(expected) = kv_rows(sample) else {
+        let Some(mut expected) = kv_rows(sample) else {
             return;
         };
-        let Some(actual) = kv_rows(&with_unrelated(sample)) else {
+        let Some(actual) = kv_rows(&with_unrelated(sample, "aaa")) else {
             return;
         };
+
+        // The lower bound of an unfinished recovery is how long the trial watched it, and faults last
+        // until the last namespace's traffic ends. So take that bound from an equally long trial.
+        if expected.iter().any(is_unfinished_recovery) {
+            let equally_long = kv_rows(&with_unrelated(sample, "zzz")).unwrap();
+            for (row, watched) in expected.iter_mut().zip(equally_long) {
+                if is_unfinished_recovery(row) {
+                    row.estimate.interval = watched.estimate.interval;
+                }
+            }
+        }
 
         for (expected, actual) in expected.iter().zip(&actual) {
             assert_eq!(format!("{expected:?}"), format!("{actual:?}"));
@@ -133,7 +150,7 @@ fn redundant_rechecks_leave_staleness_unchanged() {
 
     let mut compared = 0;
     scenarios.check(90, |sample| {
-        let sample = with_unrelated(sample);
+        let sample = with_unrelated(sample, "aaa");
         let Some(baseline) = staleness_values(&sample) else {
             return;
         };
