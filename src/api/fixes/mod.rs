@@ -179,15 +179,23 @@ impl FixRunner<'_> {
             };
             let best = ranking.best();
             let lines = ranking.summary_lines(best);
+            let has_fixes = ranking.has_fixes();
             decision.chosen = Vec::from_iter(best);
 
             let mut summary = bundle.summary(&decision, Verbosity::WithTradeOffs);
             summary.lines = lines.iter().map(|line| escape(line)).collect();
+            let mut chart = bundle.fixes_chart(&decision);
+            if !has_fixes {
+                summary.tables.clear();
+                summary.legend.clear();
+                chart = None;
+            }
+
             FixComparison {
                 tested: self.tested_fixes(&fixes, &decision),
                 rejected,
                 summary,
-                chart: bundle.fixes_chart(&decision),
+                chart,
                 results: serde_json::to_value(&results).expect("results are valid JSON"),
             }
         });

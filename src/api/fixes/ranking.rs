@@ -106,6 +106,11 @@ impl FixRanking<'_> {
         fixes.iter().copied().filter(is_solution).collect()
     }
 
+    /// Returns true if there is anything to compare the baseline with.
+    pub(super) fn has_fixes(&self) -> bool {
+        self.fixes.len() > BASELINE + 1
+    }
+
     /// Returns true if the baseline doesn't pass a threshold on the target.
     fn has_unmet_threshold(&self) -> bool {
         let mut checks = self.decision.candidates[BASELINE].assessment.checks.iter();
@@ -122,6 +127,10 @@ impl FixRanking<'_> {
     /// Formats the recommendation and lists any fixes that raise error rates. `best` comes from
     /// [`FixRanking::best`].
     pub(super) fn summary_lines(&self, best: Option<usize>) -> Vec<String> {
+        if !self.has_fixes() {
+            return vec!["No fix found".to_owned()];
+        }
+
         let mut contenders = [Status::Pass, Status::Inconclusive]
             .map(|status| self.safe_fixes(status))
             .concat();

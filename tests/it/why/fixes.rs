@@ -640,3 +640,16 @@ fn library_and_cli_suggest_same_fixes() {
         Error::Why(WhyError::UnknownKey { keys: 5, .. })
     ));
 }
+
+/// Compare-and-set and updates at the owner both need a replica that orders all writes.
+#[test]
+fn nothing_is_compared_if_no_fix_applies() {
+    let text = indoc! {r#"
+        namespace.kv = { keys = 10, replicas = ["IAD", "FRA"], replication = "multi-primary" }
+        client.users = { at = "replicas", updates = "10/s" }
+    "#};
+
+    let dir = TestDir::empty().file("s.toml", text);
+    let output = dir.edgelag("why s.toml").run().exits(0).stdout();
+    assert!(output.contains("No fix found\n\n  Not tested:"), "{output}");
+}
