@@ -19,5 +19,6 @@ check() {
 check Cargo.toml '^version = "(.*)"$'
 check tools/npm/package.json '^  "version": "(.*)",$'
 check CITATION.cff '^version: "?([^"]*)"?$'
-check CHANGELOG.md '^## ([^ ]*).*'
+# The date is optional, but a heading that says "(unreleased)" doesn't match.
+check CHANGELOG.md '^## ([^ ]*( \(unreleased\))?).*'
 exit $status

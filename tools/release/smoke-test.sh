@@ -16,6 +16,10 @@ cd "$stage"/edgelag-*
 # Python doesn't restore permissions, which Windows doesn't need.
 [[ $archive != *.zip ]] || chmod +x edgelag*
 export PATH=$PWD:$PATH
+if [[ $(command -v edgelag) != "$PWD"/* ]]; then
+  echo "$archive has no executable named edgelag" >&2
+  exit 1
+fi
 
 sed -n '/^```sh/,/^```/p' README.md | grep '^edgelag ' | bash -ex
 edgelag run scenarios/quickstart.toml
