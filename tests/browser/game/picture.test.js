@@ -1,4 +1,4 @@
-// Captures the game screenshot for the README. Set `SNAPSHOTS=overwrite` to update the file.
+// Captures the game screenshot for the guide. Set `SNAPSHOTS=overwrite` to update the file.
 
 import assert from "node:assert/strict";
 import { existsSync, writeFileSync } from "node:fs";
