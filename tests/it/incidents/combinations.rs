@@ -68,6 +68,39 @@ fn damage_outlasting_trial_is_lower_bound() {
     }
 }
 
+/// Each peak ends before a backup is promoted. The errors until then come from the crash, so they
+/// can't prove that recovery is slow. Without a peak, it takes under a second.
+#[test]
+fn failover_is_not_mistaken_for_a_slow_recovery() {
+    const CRASH_IN_A_PEAK: &str = "
+        seed = 610244348
+        trials = 10
+        duration = '180s'
+        peak.blip = { factor = 1.001, start = '2s', for = '43s' }
+        fault.f = { what.replica-down = { at = 'IAD', disk = 'lost' }, start = '40s', for = '20s' }
+
+        [namespace.kv]
+        keys = 200
+        replicas = ['IAD', 'FRA', 'SIN']
+        replication.primary-backup = { lag = '200ms', fan_out = 'log', promote_after = '8s' }
+        concurrency = 2
+        service = '5ms'
+
+        [client.app]
+        at = ['IAD', 'FRA', 'SIN']
+        reads = '60/s'
+        writes = '15/s'
+        timeout = '800ms'
+        retries = { retries = 1, backoff = '100ms' }";
+    let later_peak = "peak.blip = { factor = 1.001, start = '70s', for = '10s' }";
+
+    for parts in [&[CRASH_IN_A_PEAK][..], &[PRIMARY, CRASH, later_peak]] {
+        let run = run(parts, "");
+        let low = run.metric("", "recovery")["ci_lo"].as_f64().unwrap();
+        assert!(low < 2.0, "{}", run.text());
+    }
+}
+
 /// Demand rises from 80% to 240% of capacity. The run must fail as overloaded, even though the
 /// short queue keeps latency under 1 s.
 #[test]

@@ -25,7 +25,7 @@ use edgelag_stats::{Baseline, Counts, IntervalEstimate, estimate_by_jackknife};
 use super::{into_batches, leave_out};
 use crate::trials::{CaseTrials, cache_lifetime};
 use evidence::{Evidence, health, later_of, reaction_time};
-use overlap::Overlap;
+use overlap::{Overlap, allow_for_failovers};
 
 /// A signal within this fraction of its baseline is back to normal.
 const RELATIVE_TOLERANCE: f64 = 0.1;
@@ -166,6 +166,7 @@ pub(super) fn analyze_episodes(trials: &CaseTrials, grid: &TimeGrid) -> Vec<Afte
     for overlap in Overlap::find_all(&incidents) {
         extend_recoveries(&mut aftermaths, &overlap, grid, &signals, trials);
     }
+    allow_for_failovers(&mut aftermaths, grid.episodes(), case);
     aftermaths
 }
 
@@ -201,8 +202,9 @@ fn extend_recoveries(
         is_two_sided: false,
         max_rise: trials.case.max_peak_factor(),
     };
-    for (recovery, signals) in aftermath.recoveries.iter_mut().zip(signals) {
-        overlap.extend_recovery(&mut recovery.time, scan, signals, trials);
+    for (index, signals) in trials.case.namespace_indices().zip(signals) {
+        let time = &mut aftermath.recoveries[index].time;
+        overlap.extend_recovery(index, time, scan, signals, trials);
     }
 }
 

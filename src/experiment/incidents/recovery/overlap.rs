@@ -7,14 +7,17 @@
 //! - Falling: the backlog is left over from the slowdown, and recovery took 90 s.
 //! - Rising: the other fault was feeding it, and recovery took 10 s.
 //! - Flat: the cause is ambiguous, so the confidence interval covers both.
+//!
+//! Degradation that ends while the system may still be failing over is ambiguous, too.
 
 use std::ops::Range;
 
-use edgelag_base::{Duration, Time};
-use edgelag_model::case::{Episode, Incident};
+use edgelag_base::{Duration, NamespaceIx, Time};
+use edgelag_model::case::{Case, Episode, Incident, IncidentKind};
 use edgelag_stats::{Counts, IntervalEstimate};
 
-use super::{Scan, Signal, Signals, allowed_excess};
+use super::evidence::reaction_time;
+use super::{Aftermath, Scan, Signal, Signals, allowed_excess};
 use crate::trials::CaseTrials;
 
 /// Degradation that stops within this time of a fault's end is attributed to that fault.
@@ -28,6 +31,8 @@ pub(super) struct Overlap {
     /// Whether an overlapping fault started during the incident. The resulting failover can be
     /// mistaken for recovery.
     has_new_fault: bool,
+    /// When the last of the overlapping faults started.
+    last_fault_start: Time,
 }
 
 impl Overlap {
@@ -51,6 +56,7 @@ impl Overlap {
                 overlaps.push(Overlap {
                     times: end..last_end,
                     has_new_fault: active.clone().any(|fault| fault.start >= start),
+                    last_fault_start: active.fold(Time::MIN, |last, fault| last.max(fault.start)),
                     next_start: starts
                         .filter(|&start| start > end)
                         .min()
@@ -65,6 +71,7 @@ impl Overlap {
     /// outlast the incident. `last_scan` covers the period after those faults end.
     pub(super) fn extend_recovery(
         &self,
+        index: NamespaceIx,
         time: &mut IntervalEstimate,
         last_scan: Scan,
         signals: &Signals,
@@ -85,6 +92,7 @@ impl Overlap {
         let is_worsening = signals
             .iter()
             .any(|signal| self.trend(signal, last_scan, self.times.end) == Trend::Rising);
+        let failover_end = latest_failover_end(trials.case, index, self.last_fault_start);
         for signal in signals.iter() {
             let is_undisturbed = undisturbed.time_to_baseline(signal, None) < Duration::MAX;
             let scan = if is_undisturbed { undisturbed } else { whole };
@@ -96,9 +104,9 @@ impl Overlap {
                     == Trend::Falling;
             let is_explained = recovered_at + ATTRIBUTION_WINDOW >= self.times.end
                 && (is_worsening || recovered_at <= self.times.end + ATTRIBUTION_WINDOW);
-            if is_leftover {
+            if is_leftover && recovered_at > failover_end {
                 keep_longer(time, signal_recovery);
-            } else if !is_explained {
+            } else if is_leftover || !is_explained {
                 raise_upper_bound(time, signal_recovery);
             }
         }
@@ -128,6 +136,42 @@ impl Overlap {
             _ => Trend::Flat,
         }
     }
+}
+
+/// Widens the interval of each recovery that ends while the system may still be failing over from
+/// an ongoing fault. The degradation could be that fault's alone, so the interval must also cover the
+/// next episode's recovery.
+pub(super) fn allow_for_failovers(aftermaths: &mut [Aftermath], episodes: &[Episode], case: &Case) {
+    let mut faults = case.timed_incidents();
+    faults.retain(|incident| matches!(incident.kind, IncidentKind::Fault(_)));
+
+    for (position, episode) in episodes.iter().enumerate().rev().skip(1) {
+        let starts = faults
+            .iter()
+            .filter(|fault| episode.ongoing.contains(&fault.name))
+            .flat_map(Incident::periods)
+            .map(|period| period.start);
+        let Some(fault_start) = starts.filter(|&start| start <= episode.active.end).max() else {
+            continue;
+        };
+
+        for index in case.namespace_indices() {
+            let failover_end = latest_failover_end(case, index, fault_start);
+            let next = aftermaths[position + 1].recoveries[index].time;
+            let time = &mut aftermaths[position].recoveries[index].time;
+
+            if time.value <= failover_end.since(episode.active.end).as_secs_f64()
+                && let (Some((low, _)), Some((next_low, _))) = (&mut time.interval, next.interval)
+            {
+                *low = low.min(next_low);
+            }
+        }
+    }
+}
+
+/// Returns the last time at which a namespace's failover from a fault can be what ends degradation.
+fn latest_failover_end(case: &Case, index: NamespaceIx, fault_start: Time) -> Time {
+    fault_start + reaction_time(case, index) + ATTRIBUTION_WINDOW
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
