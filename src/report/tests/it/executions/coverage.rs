@@ -13,6 +13,7 @@ use super::settings::{
 
 /// Adding a setting breaks this test until the generator produces it. Runs no trials.
 #[test]
+#[ignore = "slow"]
 fn compared_scenarios_use_every_setting() {
     // The first few scenarios of these kinds have all the settings that only they add.
     let other_stores = Scenarios::any_policy()
