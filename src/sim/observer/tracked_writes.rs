@@ -19,9 +19,9 @@ pub(super) struct TrackedWrites {
     pub(super) writes: Slab<TrackedWrite>,
     /// The writes to update when a key changes on a replica or in a cache.
     active: FxHashMap<KeyId, ActiveWrites>,
-    /// Writes that no watched location can miss anymore, grouped by key and sorted oldest first.
+    /// Writes that no watched location can miss anymore, by key, in the order that they settled.
     /// They move back to `active` only if an older version reappears.
-    settled: FxHashMap<KeyId, Vec<u32>>,
+    settled: FxHashMap<KeyId, Vec<SettledWrite>>,
     /// The sum of [`ReplicaGroup::rollbacks`] when the settled writes were last checked.
     rollbacks: u64,
     /// The watched locations, as indices into [`Visibility::readers`].
@@ -47,6 +47,16 @@ impl ActiveWrites {
     fn iter(&self) -> impl Iterator<Item = u32> {
         self.committed.iter().chain(&self.uncommitted).copied()
     }
+}
+
+/// An entry in a key's list of settled writes.
+#[derive(Clone, Copy)]
+struct SettledWrite {
+    /// Index into [`TrackedWrites::writes`].
+    index: u32,
+    /// How many of the entries just before this one its version may not include. It includes all
+    /// earlier ones. Replicas that merge writes can't put concurrent writes in order.
+    concurrent: usize,
 }
 
 /// The time at which a tracked write became visible at one location.
@@ -106,7 +116,8 @@ impl ReaderState {
 }
 
 impl TrackedWrite {
-    /// Creates the state for an uncommitted write that hasn't reached any replica.
+    /// Creates the state for an uncommitted write that hasn't reached any replica. Some may have a
+    /// newer version already, if writes can overtake each other on their way here.
     pub(super) fn new(
         write: StartedWrite,
         observed: ObservationWeight,
@@ -115,7 +126,9 @@ impl TrackedWrite {
     ) -> TrackedWrite {
         let mut applied = vec![now; group.placement.at.len()];
         for replica in group.placement.replicas() {
-            if group.may_store(replica, write.key) {
+            let held = || group.replicas.version_at(replica, write.key, now);
+            if group.may_store(replica, write.key) && !group.sees(write.key, held(), write.version)
+            {
                 applied[replica] = Time::NEVER;
             }
         }
@@ -302,18 +315,25 @@ impl TrackedWrites {
         self.deactivate(index);
 
         let StartedWrite { key, version, .. } = self[index].write;
-        let position = self.first_missed(key, version, group).unwrap_or(0);
-        self.settled.entry(key).or_default().insert(position, index);
+        let first = self.first_missed(key, version, group).unwrap_or(0);
+        let settled = self.settled.entry(key).or_default();
+        let concurrent = settled.len() - first;
+        settled.push(SettledWrite { index, concurrent });
     }
 
-    /// Returns the index of `key`'s first settled write newer than `version`, or the list length if
-    /// none is newer. Returns `None` if `key` has no settled-write list.
+    /// Returns the position of `key`'s first settled write that `version` misses, or the list length
+    /// if it misses none. Returns `None` if `key` has no settled-write list.
     fn first_missed(&self, key: KeyId, version: Version, group: &ReplicaGroup) -> Option<usize> {
         let settled = self.settled.get(&key)?;
-        let last_seen = settled
-            .iter()
-            .rposition(|&index| group.sees(key, version, self[index].write.version));
-        Some(last_seen.map_or(0, |position| position + 1))
+        let is_seen =
+            |entry: &SettledWrite| group.sees(key, version, self[entry.index].write.version);
+        let Some(last_seen) = settled.iter().rposition(is_seen) else {
+            return Some(0);
+        };
+
+        let mut unchecked = last_seen.saturating_sub(settled[last_seen].concurrent)..last_seen;
+        let missed = unchecked.find(|&position| !is_seen(&settled[position]));
+        Some(missed.unwrap_or(last_seen + 1))
     }
 
     /// Calls `visit` once per watched location for every committed write to `key`, active or settled,
@@ -331,6 +351,7 @@ impl TrackedWrites {
             None => &[],
         };
         let active = self.active.get(&key).into_iter();
+        let settled = settled.iter().map(|entry| &entry.index);
         for &index in active.flat_map(|active| &active.committed).chain(settled) {
             let tracked = &mut self.writes[index as usize];
             if group.sees(key, version, tracked.write.version) {
@@ -355,10 +376,11 @@ impl TrackedWrites {
             && let Some(settled) = self.settled.get_mut(&key)
             && first < settled.len()
         {
-            // Keep the reactivated writes oldest first, so moving each back to `settled` is a cheap
-            // append.
+            let missed = settled.extract_if(first.., |entry| {
+                !group.sees(key, held, self.writes[entry.index as usize].write.version)
+            });
             let active = self.active.entry(key).or_default();
-            active.committed.extend(settled.drain(first..));
+            active.committed.extend(missed.map(|entry| entry.index));
             active.known_versions.clear();
         }
     }

@@ -1,12 +1,15 @@
 //! Checks the `staleness` metric against the stale reads that clients actually see, across random
 //! scenarios.
 
+use indoc::indoc;
+
 use edgelag_experiment::{self as experiment, SummaryRow};
-use edgelag_model::case::{MetricName, Stat};
+use edgelag_model::case::{Case, MetricName, Stat};
 use edgelag_model::workload::OpKind;
 use edgelag_sim::oracle::Cause;
 use edgelag_sim::record_trial;
-use edgelag_test_support::generator::{Feature, GeneratedScenario, Scenarios};
+use edgelag_test_support::generator::{Feature, Scenarios};
+use edgelag_test_support::lab::load;
 
 use super::observers::coupled;
 
@@ -53,8 +56,7 @@ fn max_staleness_bounds_all_reads_and_percentiles() {
 
 /// Asserts that no read misses a tracked write after the write's staleness window closes. Returns
 /// the number of misses inside the windows.
-fn check_windows(sample: &GeneratedScenario) -> usize {
-    let case = sample.case();
+fn check_windows(case: &Case) -> usize {
     let Ok((trial, history)) = record_trial(case, 0) else {
         return 0;
     };
@@ -73,6 +75,14 @@ fn check_windows(sample: &GeneratedScenario) -> usize {
         let order = &history.orders[namespace];
 
         for write in trial.namespaces[namespace].spread.by_propagation_time() {
+            // With merging, a record names the write that it missed only by its commit time.
+            let same_key = history.records_for_key(namespace, write.key).into_iter();
+            let simultaneous =
+                same_key.filter(|other| other.committed_at() == Some(write.committed));
+            if merges && simultaneous.count() > 1 {
+                continue;
+            }
+
             for read in &history.records {
                 // Staleness windows are right-censored when the trial ends. A read still in flight
                 // at that point is checked only if it missed a lost write, since only data loss can
@@ -116,7 +126,7 @@ fn check_windows(sample: &GeneratedScenario) -> usize {
 #[test]
 fn no_stale_reads_after_window_closes() {
     let mut miss_count = 0;
-    Scenarios::simultaneous_events().check(60, |sample| miss_count += check_windows(sample));
+    Scenarios::simultaneous_events().check(60, |sample| miss_count += check_windows(sample.case()));
     assert!(miss_count > 1_000, "{miss_count} stale reads are too few");
 }
 
@@ -129,7 +139,68 @@ fn no_stale_reads_after_window_closes_with_any_settings() {
         coupled(),
     ] {
         let mut miss_count = 0;
-        scenarios.check(200, |sample| miss_count += check_windows(sample));
+        scenarios.check(200, |sample| miss_count += check_windows(sample.case()));
         assert!(miss_count > 1_000, "{miss_count} stale reads are too few");
     }
+}
+
+/// When writes overtake each other, a copy can already hold a newer version when one of them commits
+/// at the source. An older change that overwrites that version must still reopen the write's window.
+#[test]
+fn overwrite_reopens_the_window_of_an_overtaken_write() {
+    let scenario = load(indoc! {r#"
+        seed = 1
+        duration = "20s"
+        locations.edges = ["IAD", "FRA"]
+        network.jitter.exponential.mean = "100ms"
+
+        [namespace.kv]
+        keys = 1
+        replicas = ["SIN", "SYD", "GRU"]
+        replication.quorum = { r = 1, w = 3 }
+
+        [namespace.copy]
+        keys = 1
+        replicas = ["IAD"]
+        replication = "single"
+        source = { namespace = "kv", lag = "10ms", overwrites = true }
+
+        [client.writers]
+        namespace = "kv"
+        at = "edges"
+        writes = "10/s"
+
+        [client.readers]
+        namespace = "copy"
+        at = "IAD"
+        reads = "200/s"
+    "#});
+
+    assert!(check_windows(&scenario.cases[0]) > 1_000);
+}
+
+/// A slow fetch can put a version back into a cache that includes one of two concurrent writes. That
+/// must reopen the other one's window, whichever of them closed first.
+#[test]
+fn old_version_reopens_the_window_of_a_concurrent_write() {
+    let scenario = load(indoc! {r#"
+        seed = 1
+        duration = "60s"
+        locations.edges = ["GRU", "IAD", "SIN"]
+        network.jitter.exponential.mean = "200ms"
+
+        [namespace.kv]
+        keys = 1
+        replicas = ["SJC", "LHR", "JNB"]
+        replication = "multi-primary"
+        conflicts = "siblings"
+        cache.edge = { ttl = "400ms", coalesce = false }
+
+        [client.users]
+        at = "edges"
+        reads = "50/s"
+        writes = "5/s"
+    "#});
+
+    assert!(check_windows(&scenario.cases[0]) > 100);
 }
