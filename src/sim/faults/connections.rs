@@ -45,6 +45,12 @@ impl<'a> Faults<'a> {
         until
     }
 
+    /// Iterates over the links that have recovered, but whose connections haven't resumed by `now`.
+    pub(crate) fn stalled_links(&self, now: Time) -> impl Iterator<Item = &'a LinkEnds> {
+        let stalls = self.stalls.iter().filter(move |stall| stall.until > now);
+        stalls.map(|stall| stall.ends)
+    }
+
     /// Returns whether no fault is active and every connection has resumed.
     pub(crate) fn is_healthy(&self, now: Time) -> bool {
         self.active.is_empty() && self.stalls.iter().all(|stall| stall.until <= now)

@@ -446,6 +446,9 @@ pub(crate) struct Leadership {
     /// Whether `last_election` is still running.
     is_electing: bool,
     pub(crate) failback: Failback,
+    /// Whether the replicas had recovered by the last failback, and nothing has failed since. The
+    /// catch-up after a handoff is routine, and no part of a recovery.
+    pub(crate) has_handed_off: bool,
 }
 
 /// The state of a leadership handoff back to the preferred location.

@@ -134,7 +134,7 @@ impl World<'_> {
 
         let is_catching_up = groups
             .iter()
-            .any(|group| group.membership.is_any_recovering());
+            .any(|group| group.is_recovering(&self.context));
         let has_failed_over = groups
             .iter()
             .any(|group| group.leader() != group.initial_leader());

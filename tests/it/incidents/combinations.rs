@@ -299,6 +299,56 @@ fn peak_does_not_hide_slow_catch_up() {
     }
 }
 
+/// A backup is behind until its connection resumes, even if nobody reads from it. The connection
+/// retries 6.2 s, 12.6 s, 25.4 s, and 51 s into a partition, and catching up takes one round trip.
+#[test]
+fn recovery_includes_the_wait_for_a_stalled_connection() {
+    let store = "
+        trials = 4
+        network.rtt.constant = '20ms'
+        client.app = { at = 'IAD', reads = '50/s', writes = '20/s' }
+        [namespace.db]
+        keys = 1000
+        replicas = ['IAD', 'FRA']
+        replication.primary-backup = { fan_out = 'log', lag = '1ms' }
+    ";
+    for (length, wait) in [(5, 1.2), (12, 0.6), (30, 21.0)] {
+        let cut = format!("fault.cut = {{ what.partition.at = 'FRA', for = '{length}s' }}");
+        run(&[&cut, store], "").assert_within("", "recovery", wait..=wait + 0.1);
+    }
+}
+
+/// Clients in San Jose, and a leader in Washington that is cut off for 12 s.
+const CUT_OFF_LEADER: &str = "
+trials = 4
+duration = '5min'
+namespace.db.keys = 1000
+namespace.db.replicas = ['IAD', 'FRA', 'SJC']
+client.app = { at = 'SJC', reads = '50/s', writes = '20/s' }
+fault.cut = { what.partition.at = 'IAD', start = '60s', for = '12s' }
+";
+
+/// A deposed primary steps down 1 s after its partition heals, however quickly it then catches up.
+#[test]
+fn recovery_includes_a_late_and_brief_catch_up() {
+    let policy = "namespace.db.replication.primary-backup = \
+        { fan_out = 'log', lag = '1ms', promote_after = '5s' }";
+    for round_trip in ["2ms", "20ms"] {
+        let network = format!("network.rtt.constant = '{round_trip}'");
+        run(&[CUT_OFF_LEADER, policy, &network], "").assert_within("", "recovery", 1.0..=1.5);
+    }
+}
+
+/// The old leader catches up in a few round trips. It isn't still recovering until it leads again.
+#[test]
+fn recovery_excludes_the_catch_up_after_a_failback() {
+    for delay in ["1s", "60s"] {
+        let policy = format!("namespace.db.replication.consensus.failback = '{delay}'");
+        let network = "network.rtt.constant = '80ms'";
+        run(&[CUT_OFF_LEADER, &policy, network], "").assert_within("", "recovery", 0.0..=0.5);
+    }
+}
+
 /// An overlapping, harmless fault must not change the measured recovery time of about 90 s. The
 /// slowdown's backlog drains between 120 s and 210 s.
 #[test]

@@ -100,8 +100,6 @@ impl Evidence<'_> {
     /// Estimates how long after the episode the replicas have caught up. Returns `None` if they
     /// didn't have to.
     fn catch_up(&self) -> Option<CatchUp> {
-        /// A catch-up that starts later than this many times its own length is a separate event.
-        const MAX_DELAY_RATIO: u32 = 10;
         let case = self.trials.case;
         let Episode {
             active, calm_until, ..
@@ -110,15 +108,12 @@ impl Evidence<'_> {
             return None;
         }
 
-        // Random faults cause catch-ups of their own. So does a failback, but only for a moment.
+        // Random faults cause catch-ups of their own.
         let mut incidents = case.incidents().into_iter();
         let has_random_faults =
             incidents.any(|incident| matches!(incident.timing, IncidentTiming::Random));
-        let is_part_of_recovery = |period: &Range<Time>| {
-            let delay = period.start.since(active.end);
-            delay == Duration::ZERO
-                || (!has_random_faults && delay <= period.end.since(period.start) * MAX_DELAY_RATIO)
-        };
+        let is_part_of_recovery =
+            |period: &Range<Time>| !has_random_faults || period.start <= active.end;
         let ends = per_trial(&health(self.trials, self.index), |health| {
             let periods = health.catching_up.overlapping(active.end..*calm_until);
             periods

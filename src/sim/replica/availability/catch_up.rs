@@ -55,6 +55,7 @@ impl ReplicaGroup<'_> {
             return;
         }
 
+        self.membership.leadership.has_handed_off = false;
         if self.leader_for_replica(replica) != Some(replica) && self.placement.count() > 1 {
             self.membership[replica].start_catch_up();
         }
@@ -109,7 +110,7 @@ impl ReplicaGroup<'_> {
     /// Requests any writes that replicas missed while `links` were failing, if the policy resends
     /// them.
     pub(super) fn request_missed_over(&mut self, context: &mut Context, links: &LinkEnds) {
-        if !self.spec.has_faults || !self.spec.policy.resends_missed() {
+        if !self.resends_missed() {
             return;
         }
 
@@ -120,6 +121,40 @@ impl ReplicaGroup<'_> {
                 self.request_missed(context, replica, Connection::Open);
             }
         }
+    }
+
+    /// Returns whether a running replica has yet to get the writes that it missed. After a link
+    /// failure, it can't even ask for them until its connection resumes.
+    pub(crate) fn is_recovering(&self, context: &Context) -> bool {
+        if self.membership.leadership.has_handed_off {
+            return false;
+        }
+        if self.membership.is_any_recovering() {
+            return true;
+        }
+        let Some(faults) = &context.faults else {
+            return false;
+        };
+        if !self.resends_missed() || !self.keeps_connections() {
+            return false;
+        }
+
+        let can_request = |&replica: &ReplicaIx| self.other_source(context, replica).is_some();
+        faults.stalled_links(context.now()).any(|links| {
+            let mut requesters = self.placement.replicas().filter(can_request);
+            requesters.any(|replica| self.receives_over(replica, links))
+        })
+    }
+
+    fn resends_missed(&self) -> bool {
+        self.spec.has_faults && self.spec.policy.resends_missed()
+    }
+
+    /// Returns the replica that `replica` would catch up from. Returns `None` if `replica` is down, is
+    /// its own source, or has none.
+    fn other_source(&self, context: &Context, replica: ReplicaIx) -> Option<ReplicaIx> {
+        let source = self.source_for(context, replica)?;
+        (source != replica && self.membership[replica].is_up()).then_some(source)
     }
 
     /// Makes every follower catch up if the fan-out tree has changed shape.
@@ -146,12 +181,9 @@ impl ReplicaGroup<'_> {
         replica: ReplicaIx,
         connection: Connection,
     ) {
-        let Some(source) = self.source_for(context, replica) else {
+        let Some(source) = self.other_source(context, replica) else {
             return;
         };
-        if source == replica || !self.membership[replica].is_up() {
-            return;
-        }
         let Ok(transit) = self.connection_delay(context, replica, source) else {
             return;
         };

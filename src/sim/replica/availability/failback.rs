@@ -39,7 +39,11 @@ impl ReplicaHandler<'_, '_> {
 
         self.group.membership.leadership.failback = Failback::Idle;
         match successor {
-            Some(successor) => self.take_over(successor),
+            Some(successor) => {
+                self.group.membership.leadership.has_handed_off =
+                    !self.group.is_recovering(self.context);
+                self.take_over(successor);
+            }
             None => self.resend_parked(),
         }
     }

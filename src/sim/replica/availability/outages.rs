@@ -12,6 +12,8 @@ use crate::replica::ReplicaHandler;
 impl ReplicaHandler<'_, '_> {
     /// Applies one phase of `fault` to the replica group.
     pub(crate) fn apply_fault(&mut self, fault: &Fault, started_at: Time, phase: FaultPhase) {
+        self.group.membership.leadership.has_handed_off = false;
+
         let effect = &fault.effect;
         let loses_disk = effect.loses_disk() && self.group.spec.restart_after.is_none();
         match effect {
