@@ -332,8 +332,8 @@ impl<'a> Station<'a> {
         }
     }
 
-    /// Assigns a server to `task`, with service beginning at `starts_at`. The service time is drawn
-    /// now, so later faults don't affect it.
+    /// Assigns a server to `task`, with service beginning at `starts_at`. Faults that start or end
+    /// after that don't affect the service time.
     fn start_service(
         &mut self,
         context: &mut Context,
@@ -352,9 +352,16 @@ impl<'a> Station<'a> {
             class,
             weight_key: task.weight_key,
         });
-        let ends_at = starts_at + self.service_time(context, task);
+
+        // A sampled queue books a request in advance, and a slowdown can start or end meanwhile.
+        let service_time = match (self.sampled.get(machine), class) {
+            (Some(queue), TaskClass::Foreground) => self
+                .normal_service_time(task)
+                .mul_f64(queue.slowdown_at(starts_at)),
+            _ => self.service_time(context, task),
+        };
         context.schedule_at(
-            ends_at,
+            starts_at + service_time,
             task.priority,
             Event::ServiceDone(self.index, JobId(slot as u32)),
         );
@@ -371,12 +378,16 @@ impl<'a> Station<'a> {
         self.count_service(service, now);
     }
 
-    /// Draws a task's service time and applies any current slowdown. The draw is the same on every
-    /// call for a given task.
-    fn service_time(&self, context: &Context, task: Task) -> Duration {
+    /// Draws a task's service time without faults. The draw is the same on every call for a given
+    /// task.
+    fn normal_service_time(&self, task: Task) -> Duration {
         let distribution = self.spec.service.get(task.work);
-        let duration =
-            distribution.map_or(Duration::ZERO, |time| time.sample_once(task.rng_stream));
+        distribution.map_or(Duration::ZERO, |time| time.sample_once(task.rng_stream))
+    }
+
+    /// Returns a task's service time under the current slowdowns.
+    fn service_time(&self, context: &Context, task: Task) -> Duration {
+        let duration = self.normal_service_time(task);
         let Some(faults) = &context.faults else {
             return duration;
         };

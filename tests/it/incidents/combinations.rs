@@ -349,6 +349,26 @@ fn recovery_excludes_the_catch_up_after_a_failback() {
     }
 }
 
+/// Requests that wait out a slowdown are served at full speed, so the server is exactly saturated
+/// while it works them off. That also holds in a sample, which books each request on arrival.
+#[test]
+fn backlog_from_a_slowdown_is_served_at_full_speed() {
+    let scenario = "
+        trials = 4
+        duration = '2min'
+        namespace.db = { keys = 5000, replicas = ['IAD'], concurrency = 1, service = '100us' }
+        client.app = { at = 'IAD', reads = '8000/s' }
+        fault.slow = { what.site-slow = { at = 'IAD', factor = 2 }, start = '20s', for = '10s' }
+    ";
+    let run = run(&[scenario], "--set sample=60000");
+
+    let row = run.list("estimates").iter().find(|row| {
+        row["metric"] == "utilization" && row["stat"] == "rate" && row["phase"] == "recovery"
+    });
+    let utilization = row.unwrap()["value"].as_f64().unwrap();
+    assert!((0.95..=1.05).contains(&utilization), "{utilization}");
+}
+
 /// An overlapping, harmless fault must not change the measured recovery time of about 90 s. The
 /// slowdown's backlog drains between 120 s and 210 s.
 #[test]

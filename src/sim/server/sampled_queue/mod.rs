@@ -205,6 +205,11 @@ impl<'a> SampledQueue<'a> {
         from_seconds(wait + work / (1.0 - backlog.utilization.value).max(MIN_SPARE_CAPACITY))
     }
 
+    /// Returns the factor by which faults stretch a service that starts at `time`.
+    pub(super) fn slowdown_at(&self, time: Time) -> f64 {
+        self.slowdowns.factor_at(time)
+    }
+
     fn servers(&self) -> f64 {
         self.size.concurrency * self.machines.len() as f64
     }
