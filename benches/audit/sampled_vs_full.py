@@ -17,7 +17,8 @@ With --incidents, every scenario has busy queues, an incident, and thresholds. T
 threshold passes in one run and fails in the other. Differing metrics are counted but tolerated.
 
 With --solve, the sampled run searches for the minimum machine count. A full run must not fail with
-2% more machines, or pass after removing over 10% of them (at least two).
+2% more machines, or pass after removing over 10% of them (at least two). The search uses few trials
+to save time. If its answer is too high and it asks for more trials, it runs again with the default.
 
 Uses only the standard library.
 """
@@ -216,9 +217,17 @@ def compare_solutions(arguments, family, settings):
         thresholds.append("queue_rejections < 1%")
     settings = settings | {"require": thresholds}
 
-    solved = run_sampled(arguments, settings | {"minimize": "machines"}, 1)["solved"][0].get(
-        "value"
-    )
+    search = settings | {"minimize": "machines"}
+    results = run_sampled(arguments, search, 1)
+    outcome = check_solution(arguments, family, settings, results)
+    if outcome.outcome == "SILENT" and summary_contains(results, "raise or remove `trials`"):
+        results = run(arguments.edgelag, search | {"seed": 101})
+        outcome = check_solution(arguments, family, settings, results)
+    return outcome
+
+
+def check_solution(arguments, family, settings, results):
+    solved = results["solved"][0].get("value")
     if solved is None:
         return Result(family, "inconclusive")
 
