@@ -119,7 +119,8 @@ export function lintReport(screenWidth) {
     const extractQuantity = (text) => text.match(/<?\d[\d,.]*(%| [a-z]+)?/)?.[0] ?? text;
 
     const seen = new Map();
-    for (const { heading, text } of values) {
+    // One table can leave a cell blank that the other one fills.
+    for (const { heading, text } of values.filter((value) => value.text !== "")) {
       if (seen.has(heading) && seen.get(heading) !== extractQuantity(text))
         problems.add(`${heading} is ${seen.get(heading)} and ${text}`);
       seen.set(heading, extractQuantity(text));
