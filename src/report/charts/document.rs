@@ -6,7 +6,7 @@ use plotters::style::text_anchor::HPos;
 
 use super::canvas::{Canvas, Draw, DrawResult, Tooltip, rows};
 use super::style::{DARK_MODE_COLORS, INK, MUTED, PX};
-use super::typography::{Font, Label, is_printable};
+use super::typography::{FONT_FAMILY, Font, Label, is_printable};
 
 /// The margin around a chart in a standalone file.
 pub(super) const MARGIN: i32 = 16 * PX;
@@ -51,10 +51,15 @@ impl Draw for Heading<'_> {
 
 /// Renders an inline `svg` element that scales with its container.
 pub(super) fn element(heading: Heading, plot: &impl Draw, width: i32) -> String {
+    // plotters repeats the font in every label, which can be 10% of a report, so inherit it.
+    let drawing = render_svg(plot, width).replace(&format!(" font-family=\"{FONT_FAMILY}\""), "");
+
     let view = format!("0 0 {width} {}", plot.height(width));
     let element = html! {
-        svg .chart viewBox=(view) role="img" aria-label=(printable(heading.title)) {
-            (Html::from_already_escaped(render_svg(plot, width)))
+        svg .chart viewBox=(view) font-family=(FONT_FAMILY) role="img"
+            aria-label=(printable(heading.title))
+        {
+            (Html::from_already_escaped(drawing))
         }
     };
     element.into_string()
