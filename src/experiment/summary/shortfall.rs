@@ -128,16 +128,18 @@ impl Shortfall {
         let case = trials.case;
         let trial_count = trials.trials.len() as f64;
         let normal = phases.has_incidents().then(|| phases.normal());
+        let namespaces = case.namespaces.iter();
+        let longest_period = namespaces.flat_map(Namespace::burst_periods).max();
 
         // A short phase can miss every firing, but the whole trial shows how large one can be.
         // Whole-trial rows come first.
         let mut whole_values: FxHashMap<RowKey, f64> = FxHashMap::default();
         for row in rows.iter_mut().filter(|row| is_driven_by_timers(row)) {
-            let namespaces = case.namespaces.iter();
-            let periods = namespaces
-                .filter(|namespace| row.namespace().is_none_or(|name| name == namespace.name))
-                .flat_map(Namespace::burst_periods);
-            let Some(period) = periods.max().map(Duration::as_secs_f64) else {
+            let period = match row.namespace().and_then(|name| case.find_namespace(name)) {
+                Some(index) => case.namespaces[index].burst_periods().into_iter().max(),
+                None => longest_period,
+            };
+            let Some(period) = period.map(Duration::as_secs_f64) else {
                 continue;
             };
 
@@ -301,14 +303,16 @@ pub(crate) fn depends_on_unsettled_keys(
             | MetricName::Cost
     );
 
-    case.namespace_indices()
-        .filter(|&index| namespace.is_none_or(|selected| selected == index))
-        .any(|index| {
-            let mut tiers = case.namespaces[index].tiers();
-            let affects_caches = tiers.any(|tier| !tier.negative || tier.negative_ttl.is_some());
-            (metric == MetricName::NotFound || (affects_caches && depends_on_caches))
-                && has_unsettled_keys(case, index)
-        })
+    let depends_on = |index: NamespaceIx| {
+        let mut tiers = case.namespaces[index].tiers();
+        let affects_caches = tiers.any(|tier| !tier.negative || tier.negative_ttl.is_some());
+        (metric == MetricName::NotFound || (affects_caches && depends_on_caches))
+            && has_unsettled_keys(case, index)
+    };
+    match namespace {
+        Some(index) => depends_on(index),
+        None => case.namespace_indices().any(depends_on),
+    }
 }
 
 fn is_driven_by_timers(row: &SummaryRow) -> bool {

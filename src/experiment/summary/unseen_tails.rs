@@ -4,9 +4,11 @@
 //! run usually misses that request, so its trials agree closely on a mean that's too low. This
 //! module raises the upper confidence bound to compensate.
 
+use rustc_hash::FxHashMap;
+
 use edgelag_base::dist::{Dist, PointMass};
 use edgelag_base::{Duration, NamespaceIx};
-use edgelag_model::case::{Case, Delays, MetricName, Stat, TypicalWeights};
+use edgelag_model::case::{Case, Delays, Flow, MetricName, Stat, TypicalWeights};
 use edgelag_plan::writes::ordered_lags;
 use edgelag_sim::counters::STALL_TIME;
 use edgelag_stats::UNSEEN_EVENTS;
@@ -66,47 +68,93 @@ impl Tail {
     }
 }
 
+/// All the tails in a namespace's latency, or in a flow's time.
+struct Tails {
+    tails: Vec<Tail>,
+    weights: TypicalWeights,
+}
+
+impl Tails {
+    fn widen_mean(&self, row: &mut SummaryRow) {
+        if row.stat() != Stat::Mean || row.estimate.is_lower_bound() {
+            return;
+        }
+
+        let simulated_ops = row.estimate.n as f64 / self.weights.weight_for(row.metric_key().op);
+        let tail_seconds: f64 = self
+            .tails
+            .iter()
+            .map(|tail| tail.unseen_seconds(simulated_ops))
+            .sum();
+
+        // If every request was served on the spot, they say nothing about the ones that travel.
+        row.update_estimate(|mean| {
+            mean.with_observations_if_zero(simulated_ops, STALL_TIME.as_secs_f64())
+                .with_unseen_tail(tail_seconds)
+        });
+    }
+}
+
 /// Raises the upper confidence bound on each mean latency and mean flow time to cover unobserved
 /// tail delays.
 pub(super) fn cover_unseen_tails(rows: &mut [SummaryRow], case: &Case) {
-    let network_tails = |requests: usize| {
-        case.network.random_delays().filter_map(move |delay| {
-            Tail::new(delay, f64::from(Delays::HOPS_PER_REQUEST) * requests as f64)
-        })
-    };
+    let namespaces: FxHashMap<&str, _> = case
+        .namespace_indices()
+        .map(|index| (&*case.namespaces[index].name, latency_tails(case, index)))
+        .collect();
+    let flows: FxHashMap<&str, _> = case
+        .flows
+        .iter()
+        .map(|flow| (&*flow.name, flow_tails(case, flow)))
+        .collect();
 
-    for index in case.namespace_indices() {
-        let access_tails = case
-            .clients(index)
-            .filter_map(|clients| Tail::new(clients.access_delay.as_ref()?, 2.0));
-        let tails: Vec<Tail> = network_tails(1).chain(access_tails).collect();
-        let name = &case.namespaces[index].name;
-        let latency_rows = rows
-            .iter_mut()
-            .filter(|row| row.metric() == MetricName::Latency && row.namespace() == Some(name));
-        widen_means(latency_rows, &tails, case.typical_weights(index));
-    }
-
-    for flow in &case.flows {
-        let mut tails: Vec<Tail> = network_tails(flow.steps.len()).collect();
-        for step in &flow.steps {
-            let clients = &case.client_groups[step.client_group];
-            let delays = [
-                (&step.after, 1.0),
-                (&clients.think, 1.0),
-                (&clients.access_delay, 2.0),
-            ];
-            tails.extend(
-                delays
-                    .into_iter()
-                    .filter_map(|(delay, draws)| Tail::new(delay.as_ref()?, draws)),
-            );
+    for row in rows {
+        let tails = match row.metric() {
+            MetricName::Latency => row.namespace().and_then(|name| namespaces.get(name)),
+            MetricName::FlowTime => row.scope().flow().and_then(|name| flows.get(name)),
+            _ => None,
+        };
+        if let Some(tails) = tails {
+            tails.widen_mean(row);
         }
-        let flow_time_rows = rows.iter_mut().filter(|row| {
-            row.metric() == MetricName::FlowTime && row.scope().flow() == Some(&flow.name)
-        });
-        widen_means(flow_time_rows, &tails, case.typical_flow_weights(flow));
     }
+}
+
+fn latency_tails(case: &Case, index: NamespaceIx) -> Tails {
+    let access_tails = case
+        .clients(index)
+        .filter_map(|clients| Tail::new(clients.access_delay.as_ref()?, 2.0));
+    Tails {
+        tails: network_tails(case, 1).chain(access_tails).collect(),
+        weights: case.typical_weights(index),
+    }
+}
+
+fn flow_tails(case: &Case, flow: &Flow) -> Tails {
+    let mut tails: Vec<Tail> = network_tails(case, flow.steps.len()).collect();
+    for step in &flow.steps {
+        let clients = &case.client_groups[step.client_group];
+        let delays = [
+            (&step.after, 1.0),
+            (&clients.think, 1.0),
+            (&clients.access_delay, 2.0),
+        ];
+        tails.extend(
+            delays
+                .into_iter()
+                .filter_map(|(delay, draws)| Tail::new(delay.as_ref()?, draws)),
+        );
+    }
+    Tails {
+        tails,
+        weights: case.typical_flow_weights(flow),
+    }
+}
+
+fn network_tails(case: &Case, requests: usize) -> impl Iterator<Item = Tail> {
+    let draws = f64::from(Delays::HOPS_PER_REQUEST) * requests as f64;
+    let delays = case.network.random_delays();
+    delays.filter_map(move |delay| Tail::new(delay, draws))
 }
 
 /// Returns how much longer than in `trials` trials a log's mean lag may be when a fault strikes.
@@ -147,24 +195,4 @@ pub(super) fn unseen_lag_fraction(
     let lags = ordered_lags(case, index).into_iter();
     let fraction = lags.map(fraction_above).fold(0.0, f64::max);
     fraction.min(UNSEEN_EVENTS / trials as f64)
-}
-
-fn widen_means<'a>(
-    rows: impl Iterator<Item = &'a mut SummaryRow>,
-    tails: &[Tail],
-    weights: TypicalWeights,
-) {
-    for row in rows.filter(|row| row.stat() == Stat::Mean && !row.estimate.is_lower_bound()) {
-        let simulated_ops = row.estimate.n as f64 / weights.weight_for(row.metric_key().op);
-        let tail_seconds: f64 = tails
-            .iter()
-            .map(|tail| tail.unseen_seconds(simulated_ops))
-            .sum();
-
-        // If every request was served on the spot, they say nothing about the ones that travel.
-        row.update_estimate(|mean| {
-            mean.with_observations_if_zero(simulated_ops, STALL_TIME.as_secs_f64())
-                .with_unseen_tail(tail_seconds)
-        });
-    }
 }

@@ -66,6 +66,12 @@ pub(super) fn setup_lines(run: &DecidedRun) -> Vec<SetupLine> {
         return Vec::new();
     }
 
+    let sizes = |candidate: &Candidate| {
+        let namespaces = candidate.case().namespaces.iter();
+        namespaces.map(Namespace::machines).collect_vec()
+    };
+    let has_same_sizes = candidates.iter().map(sizes).all_equal();
+
     let joined = |phrases: Vec<String>| vec![phrases.join(SetupLine::SEPARATOR)];
     let sections = [
         ("System", systems(run)),
@@ -78,7 +84,7 @@ pub(super) fn setup_lines(run: &DecidedRun) -> Vec<SetupLine> {
         ("Flow", truncate_lines(flows(candidates))),
         (
             "Fault",
-            common_lines(candidates, |candidate| faults(candidate, candidates)),
+            common_lines(candidates, |candidate| faults(candidate, has_same_sizes)),
         ),
         (
             "Peak",
@@ -564,14 +570,8 @@ fn describe_step(case: &Case, step: &FlowStep) -> String {
 }
 
 /// Describes each fault on one line, with all of its alternative locations and start times. Says
-/// how many machines there are only if `all` candidates agree, which they don't in a search.
-fn faults(candidate: &Candidate, all: &[Candidate]) -> Vec<String> {
-    let sizes = |candidate: &Candidate| {
-        let namespaces = candidate.case().namespaces.iter();
-        namespaces.map(Namespace::machines).collect_vec()
-    };
-    let has_same_sizes = all.iter().map(sizes).all_equal();
-
+/// how many machines there are only if all candidates agree, which they don't in a search.
+fn faults(candidate: &Candidate, has_same_sizes: bool) -> Vec<String> {
     let mut faults: IndexMap<(String, FaultKind), Vec<(&Case, Incident)>> = IndexMap::new();
     for results in candidate
         .cases
