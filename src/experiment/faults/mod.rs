@@ -1,5 +1,6 @@
 //! Reports when and where faults occurred.
 
+pub(crate) mod exposure;
 pub(crate) mod intervals;
 
 use edgelag_base::NamespaceIx;

@@ -152,7 +152,17 @@ pub(super) fn percentiles(
         }
     }
 
-    let estimates = weighted_quantiles(trials, weight, &quantiles);
+    let mut estimates = weighted_quantiles(trials, weight, &quantiles);
+
+    // If random faults got only half of their time, the tail may be twice as heavy as it looks.
+    let exposure = table.fault_exposure();
+    if exposure < 1.0 {
+        let levels = Vec::from_iter(quantiles.iter().map(|q| 1.0 - exposure * (1.0 - q)));
+        estimates = zip(estimates, weighted_quantiles(trials, weight, &levels))
+            .map(|(nanos, highest)| nanos.covering(highest.estimate.value))
+            .collect();
+    }
+
     zip(stats, estimates)
         .map(|(stat, nanos)| Percentile { stat, nanos })
         .collect()

@@ -1,9 +1,10 @@
 //! Converts per-trial counts into summary rows, accounting for sampling weights.
 
-use edgelag_model::case::{Case, MetricKey, MetricName, OpLabel, Stat, TimeCoverage};
+use edgelag_model::case::{Case, MetricKey, MetricName, OpLabel, Stat, TimeCoverage, Unit};
 use edgelag_stats::{IntervalEstimate, TrialEstimate, estimate_ratio};
 
 use super::row::SummaryRow;
+use crate::faults::exposure::fault_exposure;
 use crate::scope::Scope;
 use crate::trials::{CaseTrials, EffectiveSample};
 
@@ -19,6 +20,7 @@ pub(super) struct ScopeTable<'a> {
     scope: Scope,
     sample: EffectiveSample,
     measured_seconds: Vec<f64>,
+    fault_exposure: f64,
     rows: Vec<SummaryRow>,
 }
 
@@ -28,8 +30,12 @@ impl<'a> ScopeTable<'a> {
         scope: Scope,
         sample: EffectiveSample,
     ) -> ScopeTable<'a> {
+        let namespace = scope
+            .namespace()
+            .and_then(|name| trials.case.find_namespace(name));
         ScopeTable {
             case: trials.case,
+            fault_exposure: fault_exposure(trials, namespace),
             measured_seconds: trials.measured_seconds(),
             scope,
             sample,
@@ -43,6 +49,11 @@ impl<'a> ScopeTable<'a> {
 
     pub(super) fn case(&self) -> &'a Case {
         self.case
+    }
+
+    /// Returns how much of their expected time the trials spent in random faults, from 0 to 1.
+    pub(super) fn fault_exposure(&self) -> f64 {
+        self.fault_exposure
     }
 
     /// Returns the typical sampling weight for `op`, or 1 if sampling is off.
@@ -66,10 +77,15 @@ impl<'a> ScopeTable<'a> {
     pub(super) fn add(&mut self, key: MetricKey, estimate: Option<TrialEstimate>) {
         // Some counters aren't tracked per phase and would show up as false zeros.
         let is_in_scope = self.scope.phase().is_none() || key.coverage() == TimeCoverage::Phase;
-        if let Some(estimate) = estimate
+        if let Some(mut estimate) = estimate
             && is_in_scope
             && self.stats_for(key.name).contains(&key.stat)
         {
+            // A fault that never occurred could make anything take any time. A maximum has its own
+            // bound, which already includes the faults.
+            if self.fault_exposure == 0.0 && key.unit() == Unit::Seconds && !key.is_maximum() {
+                estimate = estimate.covering(f64::INFINITY);
+            }
             self.rows.push(SummaryRow::new(
                 &self.case.label,
                 self.scope.clone(),

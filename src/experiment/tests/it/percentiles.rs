@@ -165,3 +165,39 @@ fn latency_intervals_cover_true_percentiles() {
     let has_nominal_coverage = covered.values().all(|runs| (920..=980).contains(runs));
     assert!(has_nominal_coverage, "{covered:?}");
 }
+
+/// A replica that is 100 times as slow for a tenth of the time, in episodes as long as a trial.
+const RANDOMLY_SLOW: &str = r#"
+trials = 4
+warmup = "0s"
+duration = "60s"
+network.rtt.constant = "0s"
+namespace.kv = { keys = 1, replicas = ["FRA"], service = "1ms", concurrency = 100 }
+client.users = { at = "FRA", reads = "20/s" }
+fault.slow = { what.site-slow = { at = "FRA", factor = 100 }, for = "60s", rate = "160/day" }
+"#;
+
+/// Most runs see little or nothing of the fault, and their trials then agree closely on 1 ms.
+#[test]
+fn intervals_allow_for_random_faults_that_trials_missed() {
+    const RUNS: u32 = 200;
+    const TRUE_P99: f64 = 0.1;
+    const TRUE_MEAN: f64 = 0.9 * 0.001 + 0.1 * 0.1;
+
+    let (mut missed_faults, mut low_p99s) = (0, 0);
+    for seed in 1..=RUNS {
+        let summary = summarize(RANDOMLY_SLOW, &[format!("seed={seed}")]);
+        let [p99, mean] =
+            ["p99", "mean"].map(|stat| summary.find("kv", "read", "latency", stat).unwrap());
+
+        let is_too_low = |(_, high): (f64, f64)| high < 0.99 * TRUE_P99;
+        low_p99s += u32::from(p99.interval.is_some_and(is_too_low));
+        if mean.value < 0.001_001 {
+            missed_faults += 1;
+            assert!(contains(mean, TRUE_MEAN), "seed {seed}: {mean:?}");
+        }
+    }
+
+    assert!(missed_faults > RUNS / 4, "{missed_faults}");
+    assert!(low_p99s <= RUNS / 40, "{low_p99s}");
+}
