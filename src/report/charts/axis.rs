@@ -197,7 +197,7 @@ impl Axis {
     /// Returns the relative position of `value` along the axis, clamped to `0..=1`.
     fn fraction(&self, value: f64) -> f64 {
         let fraction = if self.is_logarithmic {
-            log10(clamp_positive(value) / self.low) / log10(self.high / self.low)
+            log10(value.max(SMALLEST) / self.low) / log10(self.high / self.low)
         } else {
             (value - self.low) / (self.high - self.low)
         };
