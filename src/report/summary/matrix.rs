@@ -235,7 +235,11 @@ impl<'a> MetricMatrix<'a> {
         let is_breakdown = matches!(self.axis, Axis::Phases | Axis::Namespaces);
         let is_whole =
             role.is_checked() || selector.metric.is_maximum() || cells.iter().all(Cell::is_blank);
-        if is_breakdown && is_whole && section == Section::Main {
+        // A failure may have been measured only during a recovery, which has no entry.
+        let is_hidden = role == MetricRole::Default
+            && selector.metric.counts_failures()
+            && cells.iter().all(|cell| cell.value.is_err());
+        if is_breakdown && (is_whole || is_hidden) && section == Section::Main {
             let whole = Cell::new(run, 0, selector.clone(), role, section);
             let entry = self.entry_for(&whole, &cells);
             if let MetricRole::Threshold(threshold) = role {
