@@ -291,3 +291,15 @@ fn clamp_positive(value: f64) -> f64 {
         SMALLEST
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::{Axis, AxisQuantity, LARGEST};
+
+    #[test]
+    fn log_axis_spans_the_canvas_beyond_the_largest_value() {
+        let axis = Axis::logarithmic(AxisQuantity::Number, LARGEST, LARGEST);
+        assert_eq!(axis.fraction(axis.low()), 0.0);
+        assert_eq!(axis.fraction(axis.high()), 1.0);
+    }
+}
