@@ -235,11 +235,7 @@ impl<'a> MetricMatrix<'a> {
         let is_breakdown = matches!(self.axis, Axis::Phases | Axis::Namespaces);
         let is_whole =
             role.is_checked() || selector.metric.is_maximum() || cells.iter().all(Cell::is_blank);
-        // A failure may have been measured only during a recovery, which has no entry.
-        let is_hidden = role == MetricRole::Default
-            && selector.metric.counts_failures()
-            && cells.iter().all(|cell| cell.value.is_err());
-        if is_breakdown && (is_whole || is_hidden) && section == Section::Main {
+        if is_breakdown && is_whole && section == Section::Main {
             let whole = Cell::new(run, 0, selector.clone(), role, section);
             let entry = self.entry_for(&whole, &cells);
             if let MetricRole::Threshold(threshold) = role {
@@ -303,6 +299,11 @@ impl<'a> MetricMatrix<'a> {
             }
         };
 
+        let dropped = self.series.iter().filter(|series| !is_needed(series));
+        let recoveries = dropped
+            .filter_map(|series| self.hidden_failures(run, series))
+            .collect_vec();
+
         if self.series.iter().any(is_needed) {
             self.series.retain(is_needed);
         } else {
@@ -311,6 +312,20 @@ impl<'a> MetricMatrix<'a> {
                 series.metric().stat == Stat::P99 && series.values().next().is_some()
             });
         }
+        self.series.extend(recoveries);
+    }
+
+    /// Returns the row for the recoveries, which have no entry, if only they had the failure that
+    /// `series` counts.
+    fn hidden_failures(&self, run: &DecidedRun, series: &Series) -> Option<Series<'a>> {
+        let shows_failure = |series: &Series| series.cells.iter().any(Cell::shows_failure);
+        if self.axis != Axis::Phases || shows_failure(series) {
+            return None;
+        }
+
+        let selector = series.selector.clone();
+        Some(self.look_up(run, selector, MetricRole::Default, Section::Recovery))
+            .filter(shows_failure)
     }
 
     /// Adds rows for the phases that the entries leave out, where their values differ.
@@ -340,8 +355,9 @@ impl<'a> MetricMatrix<'a> {
                 // A verdict that comes from the recovery is in the table already.
                 let mut phases = main.values().flat_map(|value| &value.phase);
                 let mut cells = other.cells.iter();
-                phases.all(|phase| phase.stage != Stage::Recovery)
-                    && cells.any(|cell| cell.is_worse_than(&main.cells[0]))
+                let is_worse = phases.all(|phase| phase.stage != Stage::Recovery)
+                    && cells.any(|cell| cell.is_worse_than(&main.cells[0]));
+                is_worse || self.hidden_failures(run, main).is_some()
             } else {
                 other.values().any(|value| value.value() > 0.0)
                     && zip(&main.cells, &other.cells).any(|(a, b)| a.is_worse_than(b))
@@ -393,7 +409,9 @@ impl<'a> MetricMatrix<'a> {
 
         let has_changed = |series: &Series| {
             let (before, after) = (&series.cells[0], &series.cells[after]);
+            let mut failures = series.cells.iter().filter(|cell| cell.shows_failure());
             match (&before.value, &after.value) {
+                _ if after.shows_failure() && failures.nth(1).is_none() => true,
                 _ if after.status.is_some_and(|status| status != Status::Pass) => true,
                 (Ok(before), Ok(after)) => {
                     series.metric().is_time_average()
@@ -587,6 +605,12 @@ impl Cell {
 
     pub(super) fn is_blank(&self) -> bool {
         self.value == Err(MissingReason::NotSimulated) && self.status.is_none()
+    }
+
+    /// Returns true if the cell counts failures, and any were observed.
+    fn shows_failure(&self) -> bool {
+        let is_positive = self.value.as_ref().is_ok_and(|it| it.value() > 0.0);
+        is_positive && self.selector.metric.counts_failures()
     }
 
     /// Orders cells from best to worst, after those without a value.

@@ -55,6 +55,18 @@ fn observed_failures(rows: &[TableRow]) -> Vec<&'static str> {
     observed.map(|&(_, label)| label).collect()
 }
 
+/// Returns all row names and column headings, in lowercase.
+fn table_labels(summary: &RunSummary) -> String {
+    let rows = summary.tables.iter().flat_map(|table| &table.rows);
+    let columns = summary.tables.iter().flat_map(|table| &table.columns);
+
+    let names = rows.map(|row| row.name.clone());
+    let labels: String = names
+        .chain(columns.map(TableColumn::full_heading))
+        .collect();
+    labels.to_lowercase()
+}
+
 fn numbers(text: &str) -> Vec<String> {
     let number = Regex::new(r"\d+(,\d{3})*(\.\d+)?").unwrap();
     let matches = number.find_iter(text);
@@ -134,8 +146,7 @@ fn assert_valid_summary(scenario: &GeneratedScenario) -> usize {
     }
 
     let rows = summary.tables.iter().flat_map(|table| &table.rows);
-    let columns = summary.tables.iter().flat_map(|table| &table.columns);
-    let cells = rows.clone().flat_map(|row| &row.cells);
+    let cells = rows.flat_map(|row| &row.cells);
     let values: Vec<String> = cells.flat_map(|cell| numbers(&cell.text)).collect();
     let exempt = Regex::new(EXEMPT).unwrap();
     for line in &summary.lines {
@@ -158,11 +169,7 @@ fn assert_valid_summary(scenario: &GeneratedScenario) -> usize {
         "{text}"
     );
 
-    let labels = rows.map(|row| row.name.clone());
-    let labels: String = labels
-        .chain(columns.map(TableColumn::full_heading))
-        .collect();
-    let labels = labels.to_lowercase();
+    let labels = table_labels(&summary);
     for threshold in &scenario.case().thresholds {
         let label = threshold.selector.metric.label();
         assert!(labels.contains(&label), "no {label} in the table:\n{text}");
@@ -200,4 +207,24 @@ fn headline_matches_table_that_shows_all_failures_and_fits_100_columns() {
             assert_valid_summary(with_scaled_timeouts(scenario).as_ref().unwrap_or(scenario));
     });
     assert!(failure_count > 30, "only {failure_count} failures");
+}
+
+/// A recovery has no column of its own, and here no normal phase to be compared with either.
+#[test]
+#[ignore = "slow"]
+fn table_shows_failures_that_only_a_recovery_had() {
+    let dir = TestDir::empty().file("s.toml", include_str!("always-recovering.toml"));
+
+    let mut runs_with_losses = 0;
+    for seed in 1..=20 {
+        let output = dir
+            .edgelag(&format!("run s.toml -o out --seed {seed}"))
+            .run();
+        if observed_failures(&dir.table("out/summary.csv")).contains(&"lost updates") {
+            runs_with_losses += 1;
+            let labels = table_labels(&stored_summary(&dir));
+            assert!(labels.contains("lost updates"), "{}", output.stdout());
+        }
+    }
+    assert!(runs_with_losses > 0);
 }
