@@ -72,11 +72,10 @@ pub(super) fn untested_reason(
             .iter()
             .any(|period| period.end > case.plan.warmup),
         IncidentTiming::Constant => false,
-        // Confidence intervals for rates account for random faults that never fired. Intervals for
-        // durations don't.
+        // A random fault that was never seen still has a bound on its rate, but not on what it delays.
         IncidentTiming::Random => {
             metric.unit() == Unit::Seconds
-                && !metrics.summary().observed_faults.contains(&incident.name)
+                && metrics.summary().fault_exposure.for_metric(metric) == 0.0
         }
     };
 

@@ -1,6 +1,6 @@
 //! Builds a case's summary rows and indexes them for constant-time lookup.
 
-use rustc_hash::{FxHashMap, FxHashSet};
+use rustc_hash::FxHashMap;
 
 use edgelag_base::StationIx;
 use edgelag_model::case::{ClientGroup, MetricKey, MetricName, Phase, UnmodeledQueue};
@@ -18,6 +18,7 @@ use super::servers::{ServerTimeline, server_timelines};
 use super::shortfall::Shortfall;
 use super::storms::{Storm, possible_storms};
 use super::unseen_tails::cover_unseen_tails;
+use crate::faults::exposure::FaultExposure;
 use crate::incidents::downtime::Outage;
 use crate::incidents::recovery::never;
 use crate::scope::Scope;
@@ -49,8 +50,8 @@ pub struct CaseSummary {
     /// The storms that a random queue spike could start, although the trials missed them. In the
     /// namespaces that their stations serve, no measured value can pass a threshold.
     pub(crate) storms: Vec<Storm>,
-    /// Names of the faults that were active after warm-up in at least one trial.
-    pub(crate) observed_faults: FxHashSet<String>,
+    /// How much the trials saw of the random faults.
+    pub(crate) fault_exposure: FaultExposure,
     /// Stations that served too few requests to reliably exhibit a
     /// [`Stall`](edgelag_model::station::Stall).
     pub(crate) unseen_stalls: Vec<StationIx>,
@@ -182,7 +183,7 @@ impl CaseSummary {
             unmodeled_queue,
             skipped_time,
             outages,
-            observed_faults: observed_faults(trials),
+            fault_exposure: FaultExposure::new(trials, None),
             unseen_stalls: unseen_stalls(trials),
             assumed_servers: busy_assumed_servers(trials.case, &rows, overload.as_ref()),
             overload,
@@ -297,17 +298,6 @@ fn mark_no_recovery(rows: &mut [SummaryRow]) {
             row.estimate = never(row.estimate);
         }
     }
-}
-
-fn observed_faults(trials: &CaseTrials) -> FxHashSet<String> {
-    let periods = trials.trials.iter().flat_map(|trial| &trial.faults);
-    periods
-        .filter(|period| {
-            period.until > trials.case.plan.warmup.as_nanos()
-                && period.from < trials.case.plan.duration.as_nanos()
-        })
-        .map(|period| trials.case.faults[usize::from(period.fault)].name.clone())
-        .collect()
 }
 
 /// Finds stations that served too few requests to reliably hit a rare stall. Stations with the same

@@ -155,11 +155,15 @@ pub(super) fn percentiles(
     let mut estimates = weighted_quantiles(trials, weight, &quantiles);
 
     // If random faults got only half of their time, the tail may be twice as heavy as it looks.
-    let exposure = table.fault_exposure();
+    let key = MetricKey::for_all_ops(metric, Stat::P99);
+    let exposure = table.fault_exposure().for_metric(key);
     if exposure < 1.0 {
         let levels = Vec::from_iter(quantiles.iter().map(|q| 1.0 - exposure * (1.0 - q)));
         estimates = zip(estimates, weighted_quantiles(trials, weight, &levels))
-            .map(|(nanos, highest)| nanos.covering(highest.estimate.value))
+            .map(|(nanos, highest)| {
+                let limits = highest.estimate.interval;
+                nanos.covering(limits.map_or(f64::INFINITY, |(_, high)| high))
+            })
             .collect();
     }
 

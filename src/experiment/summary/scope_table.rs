@@ -4,7 +4,7 @@ use edgelag_model::case::{Case, MetricKey, MetricName, OpLabel, Stat, TimeCovera
 use edgelag_stats::{IntervalEstimate, TrialEstimate, estimate_ratio};
 
 use super::row::SummaryRow;
-use crate::faults::exposure::fault_exposure;
+use crate::faults::exposure::FaultExposure;
 use crate::scope::Scope;
 use crate::trials::{CaseTrials, EffectiveSample};
 
@@ -20,7 +20,7 @@ pub(super) struct ScopeTable<'a> {
     scope: Scope,
     sample: EffectiveSample,
     measured_seconds: Vec<f64>,
-    fault_exposure: f64,
+    fault_exposure: FaultExposure,
     rows: Vec<SummaryRow>,
 }
 
@@ -35,7 +35,7 @@ impl<'a> ScopeTable<'a> {
             .and_then(|name| trials.case.find_namespace(name));
         ScopeTable {
             case: trials.case,
-            fault_exposure: fault_exposure(trials, namespace),
+            fault_exposure: FaultExposure::new(trials, namespace),
             measured_seconds: trials.measured_seconds(),
             scope,
             sample,
@@ -51,8 +51,7 @@ impl<'a> ScopeTable<'a> {
         self.case
     }
 
-    /// Returns how much of their expected time the trials spent in random faults, from 0 to 1.
-    pub(super) fn fault_exposure(&self) -> f64 {
+    pub(super) fn fault_exposure(&self) -> FaultExposure {
         self.fault_exposure
     }
 
@@ -81,10 +80,10 @@ impl<'a> ScopeTable<'a> {
             && is_in_scope
             && self.stats_for(key.name).contains(&key.stat)
         {
-            // A fault that never occurred could make anything take any time. A maximum has its own
-            // bound, which already includes the faults.
-            if self.fault_exposure == 0.0 && key.unit() == Unit::Seconds && !key.is_maximum() {
-                estimate = estimate.covering(f64::INFINITY);
+            // A maximum has its own bound, which already includes the faults.
+            if key.unit() == Unit::Seconds && !key.is_maximum() {
+                estimate =
+                    with_unseen_faults(estimate, key.stat, self.fault_exposure.for_metric(key));
             }
             self.rows.push(SummaryRow::new(
                 &self.case.label,
@@ -162,5 +161,22 @@ impl<'a> ScopeTable<'a> {
             rate = rate.with_observations(simulated_seconds, size);
         }
         self.add(key, Some(rate));
+    }
+}
+
+/// Widens the interval of a duration if the trials had an `exposure` below 1 to the random faults.
+fn with_unseen_faults(duration: TrialEstimate, stat: Stat, exposure: f64) -> TrialEstimate {
+    let IntervalEstimate {
+        value, interval, ..
+    } = duration.estimate;
+
+    match interval {
+        // A fault that was never seen could make anything take any time.
+        _ if exposure == 0.0 => duration.covering(f64::INFINITY),
+        // The few trials with a fault set the margin, which should grow with what they add to the mean.
+        Some((_, high)) if exposure < 1.0 && stat == Stat::Mean => {
+            duration.covering(value + (high - value) / exposure)
+        }
+        _ => duration,
     }
 }

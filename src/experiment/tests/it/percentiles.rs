@@ -2,6 +2,9 @@
 //! occurs, and its confidence interval must cover the true percentile.
 
 use std::collections::BTreeMap;
+use std::f64::consts::LN_2;
+
+use itertools::iproduct;
 
 use edgelag_experiment::{self as experiment, Summary};
 use edgelag_model::network::Profile;
@@ -200,4 +203,53 @@ fn intervals_allow_for_random_faults_that_trials_missed() {
 
     assert!(missed_faults > RUNS / 4, "{missed_faults}");
     assert!(low_p99s <= RUNS / 40, "{low_p99s}");
+}
+
+/// A backup that pulls once a second, and is down for a tenth of the time, for 50 s on average.
+const RANDOMLY_DOWN: &str = r#"
+trials = 4
+warmup = "10s"
+network.rtt.constant = "0s"
+client.users = { at = ["IAD", "SIN"], reads = "1/s", writes = "2/s" }
+fault.outage = { what.replica-down.at = "SIN", rate = "192/day" }
+[namespace.kv]
+keys = 1000
+replicas = ["IAD", "SIN"]
+replication.primary-backup.fan_out.pull = "1s"
+"#;
+
+/// A write is stale for the rest of the outage, and then until the next pull. A trial that starts or
+/// ends during an outage sees only part of that, or nothing.
+#[test]
+#[ignore = "slow"]
+fn staleness_intervals_allow_for_outages_that_trials_cut_off() {
+    const RUNS: u32 = 100;
+
+    // The p95 is the median of the time left in an outage, and the mean is a tenth of its mean.
+    let outages = [
+        ("'50s'", 25.0, 2.5),
+        ("{ exponential.mean = '50s' }", 50.0 * LN_2, 5.0),
+    ];
+    let (mut bounded, mut too_low) = (0, 0);
+    for ((outage, p95, mean), duration) in iproduct!(outages, ["70s", "400s"]) {
+        for seed in 1..=RUNS {
+            let settings = [
+                format!("seed={seed}"),
+                format!("duration='{duration}'"),
+                format!("fault.outage.for={outage}"),
+            ];
+            let summary = summarize(RANDOMLY_DOWN, &settings);
+
+            for (stat, outage_seconds) in [("p95", p95), ("mean", mean)] {
+                let estimate = summary.find("kv", "read", "staleness", stat).unwrap();
+                let high = estimate.interval.map_or(f64::INFINITY, |(_, high)| high);
+                bounded += u32::from(high.is_finite());
+                too_low += u32::from(high < outage_seconds + 0.5);
+            }
+        }
+    }
+
+    // Of these 8 × 100 intervals, 2.5% may end below the true value.
+    assert!(too_low <= 8 * RUNS / 40, "{too_low}");
+    assert!(bounded > RUNS, "{bounded}");
 }
